@@ -53,7 +53,7 @@ inMemory: false
 #           none with `inMemory`, or with a `settings.durability` other than always
 #   none    no voters: a write has one copy, and all requests have local consistency
 #   [...]   a list of pods: <fullname>-0 and so on. A shard without a pod in the list gets the voters of `auto`
-# An upgrade that removes a majority of the voters at once is refused; see README.md.
+# Adding the first voters takes two upgrades, and so does removing a majority of them; see README.md.
 voters: auto
 
 # What counts as a zone for `settings.min-copies`, the number of zones that must store a write; see README.md.
@@ -73,8 +73,8 @@ zoneFrom: ""
 #     public: counts
 #     anonymous: true
 #     trace-endpoint: http://collector.observability:4318
-# `memory-max` defaults to a share of `resources.limits.memory`. Without voters, `min-copies` defaults to 1, and
-# `expect-nodes` to `replicas`, but at most 3.
+# `memory-max` defaults to a share of `resources.limits.memory`. Without voters, `min-copies` must be 1, and
+# `expect-nodes` defaults to `replicas`, but at most 3.
 settings:
   log-format: json
 

@@ -119,7 +119,7 @@ def voters(namespace: Namespace) -> None:
     three = "Voters: likes-likewise-0,likes-likewise-1,likes-likewise-2\n"
     assert three in namespace.run(f"{UPGRADE} --set replicas=5 --dry-run=server")
     namespace.refuses(f"{UPGRADE} --set replicas=1", "first, with --set 'voters={likes-likewise-0,likes-likewise-1}'")
-    for command in block("voters=auto").splitlines():
+    for command in block("replicas=1 --set voters=auto").splitlines():
         namespace.run(command)
         assert read(namespace.addresses()[0], "/v1/posts/voted")["likes"] == 1
         wait_for_majority()
@@ -133,8 +133,15 @@ def copies(namespace: Namespace) -> None:
         return [(each["min"], each["zones"]) for each in found] == [(minimum, zones)] * 3
 
     # The cluster has one machine, so each pod must count as a zone.
-    namespace.run(f"{INSTALL} --set settings.min-copies=2,zoneFrom=none,voters=none --wait")
+    namespace.run(f"{INSTALL} --set zoneFrom=none,voters=none --wait")
+    namespace.refuses(f"{UPGRADE} --set voters=auto", "First add the voters with --set settings.min-copies=1")
+    with under_load(namespace):
+        for command in block("settings.min-copies=null").splitlines():
+            namespace.run(command)
+            namespace.rolled_out()
     namespace.wait("each node reaches three zones", lambda: all_report(2, 3))
+    namespace.run(f"{UPGRADE} --set settings.min-copies=2 --wait")
+    namespace.rolled_out()
     namespace.refuses(
         f"{UPGRADE_WITH_ONLY_TOKENS} --set voters=none", "settings.min-copies: this upgrade would unset it"
     )
@@ -176,7 +183,13 @@ def shards(namespace: Namespace) -> None:
 
 
 def released(namespace: Namespace) -> None:
-    namespace.run(f"helm install likes '{PREVIOUS_CHART}' --set settings.open=true --wait")
+    two_copies = "voters=none,settings.min-copies=2"
+    namespace.run(f"helm install likes '{PREVIOUS_CHART}' --set settings.open=true,{two_copies} --wait")
+    namespace.refuses(UPGRADE, "settings.min-copies: 2 copies need voters")
+    namespace.refuses(f"{UPGRADE} --set voters=auto", "have min-copies 2 and no voters")
+    with under_load(namespace):
+        namespace.run(f"helm upgrade likes '{PREVIOUS_CHART}' --reset-values --set settings.open=true --wait")
+        namespace.rolled_out()
     namespace.refuses(f"{UPGRADE} --set replicas=1", "removes a majority of the voters")
     with under_load(namespace) as client:
         # With this flag, the templates get the defaults of the previous chart, which lack all newer values.

@@ -8,6 +8,15 @@
 {{- get .Values.settings "min-copies" | default $default | int }}
 {{- end }}
 
+{{/* The `min-copies` that the nodes are given, by the chart or by an override. Empty if they derive it, or if it is unknown. */}}
+{{- define "likewise.givenCopies" -}}
+{{- if hasKey (include "likewise.overrides" . | fromYaml) "LIKEWISE_MIN_COPIES" }}
+{{- include "likewise.variable" (dict "Name" "LIKEWISE_MIN_COPIES" "Env" .Values.extraEnv "EnvFrom" .Values.extraEnvFrom "Release" .Release) }}
+{{- else }}
+{{- get (include "likewise.settings" . | fromYaml) "LIKEWISE_MIN_COPIES" }}
+{{- end }}
+{{- end }}
+
 {{/* Not empty if the nodes can derive the copies from their voters. Other nodes need `min-copies` and `expect-nodes`. */}}
 {{- define "likewise.derivesCopies" -}}
 {{- if and (include "likewise.allVoters" .) (not .Values.inMemory) }}true{{ end }}
@@ -41,6 +50,12 @@ topologyKey: kubernetes.io/hostname
 {{- if and (gt $copies 1) (ne $durability "always") }}
 {{- fail (printf "settings.min-copies: a node with the durability %s does not count as a copy; set settings.durability to always, or min-copies to 1" $durability) }}
 {{- end }}
+{{- $overrides := include "likewise.overrides" . | fromYaml }}
+{{- $given := include "likewise.givenCopies" . | int }}
+{{- if and (gt $given 1) (not (include "likewise.allVoters" .)) (not (hasKey $overrides "LIKEWISE_VOTERS")) }}
+{{- $setting := ternary (printf "LIKEWISE_MIN_COPIES in %s" (get $overrides "LIKEWISE_MIN_COPIES")) "settings.min-copies" (hasKey $overrides "LIKEWISE_MIN_COPIES") }}
+{{- fail (printf "%s: %d copies need voters, but there are none; add --set voters=auto, or ask for one copy. If the nodes already run with these values, add the voters in an upgrade that keeps their image, as with --set voters=auto,image.tag=0.10.0, and change the image afterwards" $setting $given) }}
+{{- end }}
 {{- $version := .Capabilities.KubeVersion.Version }}
 {{- if and (eq (toString .Values.zoneFrom) "topology") (semverCompare "<1.35.0-0" $version) }}
 {{- fail (printf "zoneFrom: topology needs Kubernetes 1.35, which tells pods their zone, but this is %s; use machine. If you render without access to the cluster, pass its version in --kube-version" $version) }}
@@ -58,8 +73,7 @@ topologyKey: kubernetes.io/hostname
 {{- /* For an override, the record has the source instead of the number. */}}
 {{- $isLowered := or (gt (int $copiesBefore) $copies) (hasPrefix "extraEnv" $copiesBefore) }}
 {{- if and $isLowered (not $isChosen) }}
-{{- $withVoters := ternary ". For two copies by default, add --set voters=auto" "" (eq (toString .Values.voters) "none") }}
-{{- fail (printf "settings.min-copies: %s%s. If the change is intended, add --set settings.min-copies=%d" $harm $withVoters $copies) }}
+{{- fail (printf "settings.min-copies: %s. If the change is intended, add --set settings.min-copies=%d" $harm $copies) }}
 {{- end }}
 {{- $hadZones := ne (get $before "LIKEWISE_ZONE" | default "none") "none" }}
 {{- if and $hadZones (not .Values.zoneFrom) (not (hasKey $overrides "LIKEWISE_ZONE")) }}

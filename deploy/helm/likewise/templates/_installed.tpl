@@ -12,6 +12,12 @@
 {{- dig "data" dict $record | toYaml }}
 {{- end }}
 
+{{/* The container of the nodes in the installed StatefulSet `.Set`, as YAML. */}}
+{{- define "likewise.installedContainer" -}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace .Set }}
+{{- range dig "spec" "template" "spec" "containers" list $set }}{{ if eq .name "likewise" }}{{ toYaml . }}{{ end }}{{ end }}
+{{- end }}
+
 {{/* The variables, the nodes' backup, the shards and the voters to record for the next upgrade. Overrides count only where their loss is refused. */}}
 {{- define "likewise.record" -}}
 {{- $overrides := include "likewise.overrides" . | fromYaml }}

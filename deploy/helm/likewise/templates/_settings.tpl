@@ -72,6 +72,29 @@ each variable has only its source, or "false" if `extraEnv` turns the variable o
 {{- toYaml $names }}
 {{- end }}
 
+{{/*
+The value of the variable `.Name` in a container with the lists `.Env` and `.EnvFrom`. Empty if the variable is unset, or
+if Helm can't read its source.
+*/}}
+{{- define "likewise.variable" -}}
+{{- $value := "" }}
+{{- range .EnvFrom }}
+{{- if hasPrefix (default "" .prefix) $.Name }}
+{{- $key := trimPrefix (default "" .prefix) $.Name }}
+{{- with .configMapRef }}{{ $value = lookup "v1" "ConfigMap" $.Release.Namespace .name | dig "data" $key $value }}{{ end }}
+{{- with .secretRef }}{{ $value = lookup "v1" "Secret" $.Release.Namespace .name | dig "data" $key (b64enc $value) | b64dec }}{{ end }}
+{{- end }}
+{{- end }}
+{{- range .Env }}
+{{- if eq .name $.Name }}
+{{- $value = default "" .value | toString }}
+{{- with (.valueFrom).configMapKeyRef }}{{ $value = lookup "v1" "ConfigMap" $.Release.Namespace .name | dig "data" (toString .key) "" }}{{ end }}
+{{- with (.valueFrom).secretKeyRef }}{{ $value = lookup "v1" "Secret" $.Release.Namespace .name | dig "data" (toString .key) "" | b64dec }}{{ end }}
+{{- end }}
+{{- end }}
+{{- trim $value }}
+{{- end }}
+
 {{/* A value as text. Numbers are floats in Helm, and large ones would be written as 1e+06. */}}
 {{- define "likewise.setting" -}}
 {{- if kindIs "slice" . }}{{ join "," . }}

@@ -123,6 +123,28 @@ Refuses two changes of the installed lists. Without access to the cluster, as in
 {{- end }}
 
 {{/*
+Refuses an upgrade whose pods would wait for voters while the installed pods have no list. A pod without a list does not
+count as a voter, so the first new pods would refuse writes. Only nodes of 0.10.0 count it by its name.
+*/}}
+{{- define "likewise.judgeFirstVoters" -}}
+{{- $hasVoters := or (include "likewise.allVoters" .) (hasKey (include "likewise.overrides" . | fromYaml) "LIKEWISE_VOTERS") }}
+{{- $countsByName := hasPrefix "0.10." (include "likewise.imageVersion" . | trimPrefix "v") }}
+{{- if and $hasVoters (ne (include "likewise.givenCopies" .) "1") (gt (int .Values.replicas) 1) (not $countsByName) }}
+{{- range include "likewise.sets" . | fromYamlArray }}
+{{- $old := include "likewise.installedContainer" (merge . $) | fromYaml }}
+{{- $container := dict "Env" $old.env "EnvFrom" $old.envFrom "Release" $.Release }}
+{{- $copies := include "likewise.variable" (set $container "Name" "LIKEWISE_MIN_COPIES") | int }}
+{{- if include "likewise.variable" (set $container "Name" "LIKEWISE_VOTERS") }}
+{{- else if eq $copies 1 }}
+{{- fail (printf "voters: the pods of %s have one copy and no voters, so they would refuse writes during this upgrade. First add the voters with --set settings.min-copies=1. When that rollout has ended, upgrade again with --set settings.min-copies=null" .Set) }}
+{{- else if and (gt $copies 1) (ne $old.image (include "likewise.image" $)) }}
+{{- fail (printf "voters: the pods of %s have min-copies %d and no voters, so they would refuse writes during this upgrade. First add the voters with the installed image, %s, as with --set image.tag=0.10.0. When that rollout has ended, upgrade again with the new image" .Set $copies $old.image) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
 Refuses incompatible settings. The node would refuse them too, but only after a pod has been replaced.
 */}}
 {{- define "likewise.judgeSettings" -}}

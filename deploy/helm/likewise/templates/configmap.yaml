@@ -5,6 +5,7 @@
 {{- include "likewise.judgeSettings" . }}
 {{- include "likewise.judgeCopies" . }}
 {{- include "likewise.judgeDroppedCopies" . }}
+{{- include "likewise.judgeFirstVoters" . }}
 {{- include "likewise.judgeImage" . }}
 {{- include "likewise.judgeAccess" . }}
 {{- $fullname := include "likewise.fullname" . }}
