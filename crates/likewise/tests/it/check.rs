@@ -117,15 +117,18 @@ fn a_download_that_is_not_stored_or_is_a_rescue_is_no_backup() {
     assert!(findings(&node, &[]).is_empty(), "the download of a script counts");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_stored_backup_of_a_read_only_node_counts() {
+    use rustix::process::{Pid, Resource, Rlimit, prlimit};
+
     let folder = tempfile::tempdir().unwrap();
     let ignoring_signal = ["sh", "-c", "trap '' XFSZ && exec \"$@\"", "sh"];
     let node = Setup::single(&folder.path().join("data")).under(&ignoring_signal).start();
     node.wait_until_ready();
     output(&node.url, &["like", "p", "ann"]);
-    let pid = node.process().id().to_string();
-    assert!(Command::new("prlimit").args(["--fsize=1", "--pid", &pid]).status().unwrap().success());
+    let pid = Pid::from_raw(node.process().id().cast_signed()).unwrap();
+    prlimit(Some(pid), Resource::Fsize, Rlimit { current: Some(1), maximum: Some(1) }).unwrap();
     assert!(ureq::put(format!("{}/v1/posts/p/likes/bob", node.url)).send_empty().is_err());
     wait_until("the node is read-only", TIMEOUT, || {
         let (status, answer) = fetch(&format!("{}/v1/changes?after=now", node.url)).unwrap();

@@ -3,13 +3,14 @@
 use std::fs::File;
 use std::io::{Read, Write};
 use std::os::fd::OwnedFd;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
 use likewise_harness::binary;
 use likewise_harness::node::Node;
 use likewise_harness::wait::TIMEOUT;
+use rustix::process::{Pid, Signal, kill_process};
 use rustix::pty::{OpenptFlags, grantpt, ioctl_tiocgptpeer, openpt, unlockpt};
 use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};
 
@@ -77,9 +78,8 @@ impl OnTerminal {
         self.controller.write_all(keys.as_bytes()).unwrap();
     }
 
-    fn signal(&self, name: &str) {
-        let kill = Command::new("kill").args([name, &self.child.id().to_string()]).status();
-        assert!(kill.unwrap().success());
+    fn signal(&self, signal: Signal) {
+        kill_process(Pid::from_child(&self.child), signal).unwrap();
     }
 
     /// Whether the terminal is in its normal mode, which reads lines and echoes them.
@@ -175,7 +175,7 @@ fn top_shows_changes_and_q_restores_the_terminal() {
     top.shows("pause and resume");
     top.press("x");
     resize(&top.controller.try_clone().unwrap().into(), 120, 40);
-    top.signal("-WINCH");
+    top.signal(Signal::WINCH);
     top.shows("┐┌ Rates of this node");
     top.press("q");
     assert_eq!(top.wait(), Some(0));
@@ -185,11 +185,11 @@ fn top_shows_changes_and_q_restores_the_terminal() {
 fn a_signal_restores_the_terminal() {
     let folder = tempfile::tempdir().unwrap();
     let node = Node::start(folder.path(), &[]);
-    for signal in ["-TERM", "-HUP", "-INT"] {
+    for signal in [Signal::TERM, Signal::HUP, Signal::INT] {
         let mut top = OnTerminal::start(&node.url, &[]);
         top.shows("Members");
         top.signal(signal);
-        assert_eq!(top.wait(), Some(0), "{signal}");
+        assert_eq!(top.wait(), Some(0), "{signal:?}");
     }
     let mut top = OnTerminal::start(&node.url, &[]);
     top.shows("Members");
