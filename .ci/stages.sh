@@ -5,7 +5,7 @@
 # are selected by their target. `cargo test` and `cargo verify` share features: see .cargo/config.toml.
 
 # In the order in which they run.
-change=(dependencies tidy lint build test examples clients drills hiccups simulator)
+change=(dependencies tidy lint build test counterparts examples clients drills hiccups simulator)
 # These stages take long, rarely break, need the binary of a release, or check outside tools.
 release=(
     smoke clusters backups long-clusters long-drills wheels npm nextjs wordpress mirror imports s3 browser firefox history fuzz harness
@@ -54,7 +54,7 @@ use_binary() {
 
 # The programs that tests of real nodes start.
 install_for_nodes() {
-    from_debian curl faketime ip:iproute2 mkfs.ext4:e2fsprogs redis-server strace top:procps
+    from_debian curl faketime ip:iproute2 mkfs.ext4:e2fsprogs strace top:procps
 }
 
 test_workspace() { cargo verify --no-fail-fast "$@"; }
@@ -70,13 +70,22 @@ stage_lint() { .ci/lint; }
 stage_tidy() { cargo test -p likewise-tidy; }
 
 # The server and the simulator are each a chain of crates that wait for each other. In one build, the two chains run side by side.
-stage_build() { test_workspace --no-run --test corpus --test it --test drills --test backups --test simulator; }
+stage_build() { test_workspace --no-run --test corpus --test it --test counterparts --test drills --test backups --test simulator; }
 
 stage_test() {
-    install_for_nodes
     # The limit with which macOS starts a process.
     ulimit -Sn 256
     env -u LIKEWISE_BINARY cargo test --no-fail-fast
+}
+
+stage_counterparts() {
+    from_debian curl jq
+    # Whatever the machine has under this name, which may be Valkey.
+    install_once conda_environment redis-server=7.0.12
+    # shellcheck disable=SC2154 # install_once has set it.
+    PATH=$installed/bin:$PATH
+    use_unoptimized_binary
+    test_workspace --test counterparts
 }
 
 stage_smoke() { verify/applications/smoke/run; }
@@ -194,7 +203,7 @@ stage_harness() {
 
 stage_bench() {
     install_for_nodes
-    from_debian :postgresql nginx:nginx-light openssl
+    from_debian :postgresql nginx:nginx-light openssl redis-server
     from_conda valkey-server
     use_release_binary
     # PostgreSQL runs under an account of its own, which may have no access to the checkout.

@@ -25,6 +25,7 @@ pub mod bucket;
 pub mod manual;
 pub mod mirror;
 pub mod client;
+pub mod redis;
 pub mod view;
 pub mod record;
 pub mod random;

@@ -11,8 +11,6 @@ mod public;
 mod http_limits;
 mod overload;
 mod crowd;
-#[cfg(target_os = "linux")]
-mod full_memory;
 mod ui;
 mod middleware;
 mod redirects;

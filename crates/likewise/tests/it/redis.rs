@@ -1,12 +1,11 @@
-//! The Redis port: the replies are compared with those of Redis, and features that only a node has are tested.
+//! The Redis port: its replies, and the features that only a node has. `.ci/run counterparts` compares it with Redis.
+
+use likewise_harness::redis as client;
 
 mod access;
 mod audit;
 mod budgets;
-mod client;
 mod clients;
-mod comparison;
-mod conversation;
 mod kept_pages;
 mod lists;
 mod removals;
@@ -18,3 +17,9 @@ mod shards;
 mod sorted_sets;
 mod transactions;
 mod wait;
+
+#[test]
+fn a_node_gives_the_documented_replies() {
+    let node = client::node(&[]);
+    client::conversation::check_replies(client::Client::of(&node), '=');
+}

@@ -3,7 +3,7 @@
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 use std::time::{Duration, Instant};
 
 use likewise::config::settings::Settings;
@@ -180,23 +180,6 @@ fn a_node_does_not_start_with_an_unusable_certificate() {
     assert_eq!(refused.status.code(), Some(1), "{refused:?}");
     let message = String::from_utf8(refused.stderr).unwrap();
     assert!(message.contains("can't use certificate"), "{message}");
-}
-
-#[test]
-fn a_client_chooses_the_version_of_http() {
-    let folder = tempfile::tempdir().unwrap();
-    let (node, _, files) = node(folder.path(), "localhost");
-    let url = node.url.replace("127.0.0.1", "localhost") + "/v1/posts/p/likes/ann";
-    for (flag, version) in [("--http2", "2"), ("--http1.1", "1.1")] {
-        let mut curl = Command::new("curl");
-        curl.args(["-sS", flag, "-X", "PUT", "-w", " %{http_version}", "--cacert"]);
-        let ended = curl.arg(&files.certificate).arg(&url).output().unwrap();
-        let text = String::from_utf8(ended.stdout).unwrap();
-        assert!(
-            text.starts_with("{\"post\":\"p\"") && text.ends_with(&format!(" {version}")),
-            "{text}"
-        );
-    }
 }
 
 #[test]

@@ -11,8 +11,8 @@ use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 use tempfile::TempDir;
 
+use super::client::random::random_command;
 use super::client::{Client, Reply, command, node, texts};
-use super::comparison::random_command;
 use crate::sharded;
 
 /// Two posts of each shard. Where a post is depends only on the name of the cluster, and on its key if it has one.

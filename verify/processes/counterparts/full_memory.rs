@@ -1,4 +1,4 @@
-//! Reads don't fill a node, and a node that is full says so and can be freed.
+//! Reads don't fill a node, and a node that is full says so and can be freed with the commands of the manual, which need jq.
 
 use std::process::Command;
 
@@ -99,7 +99,7 @@ impl Site {
 
     /// Runs the commands of the manual for erasing spammers.
     fn follow_manual(&self) {
-        let manual = include_str!("../../../../docs/operating/memory.md");
+        let manual = include_str!("../../../docs/operating/memory.md");
         let script: String = blocks_after(manual, "### Erasing spammers", "sh").collect();
         let folder = self.folder.path();
         std::os::unix::fs::symlink(binary::path(), folder.join("likewise")).unwrap();

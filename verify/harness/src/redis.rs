@@ -1,28 +1,35 @@
-//! A minimal Redis client, and the servers for it: a node and Redis.
+//! A minimal Redis client, a node for it, and commands to send.
 
 use std::fmt;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::process::{Child, Command, Stdio};
-use std::time::Instant;
 
-use likewise_harness::node::Node;
-use likewise_harness::process::free_address;
-use likewise_harness::wait::TIMEOUT;
+use crate::node::Node;
+use crate::wait::TIMEOUT;
+
+pub mod conversation;
+pub mod random;
 
 /// A reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Reply {
+pub enum Reply {
+    /// A simple string.
     Word(String),
+    /// An error.
     Error(String),
+    /// An integer.
     Integer(i64),
     /// A double of RESP3.
     Double(String),
+    /// A bulk string.
     Text(String),
+    /// A null.
     Nothing,
+    /// An array.
     List(Vec<Self>),
     /// Sorted, because a set has no order.
     Set(Vec<Self>),
+    /// Keys and values in turn.
     Map(Vec<Self>),
 }
 
@@ -48,63 +55,74 @@ impl fmt::Display for Reply {
 }
 
 /// A connection.
-pub(super) struct Client(BufReader<TcpStream>);
+#[derive(Debug)]
+pub struct Client(BufReader<TcpStream>);
 
 impl Client {
-    pub(super) fn connect(port: u16) -> io::Result<Self> {
+    /// Connects to a port on loopback.
+    ///
+    /// # Errors
+    /// If no server listens there.
+    pub fn connect(port: u16) -> io::Result<Self> {
         let stream = TcpStream::connect(("127.0.0.1", port))?;
         stream.set_read_timeout(Some(TIMEOUT))?;
         Ok(Self(BufReader::new(stream)))
     }
 
-    pub(super) fn of(node: &Node) -> Self {
+    /// Connects to the Redis port of a node.
+    pub fn of(node: &Node) -> Self {
         Self::connect(port(node)).unwrap()
     }
 
-    pub(super) fn send(&mut self, bytes: &[u8]) {
+    /// Sends bytes as they are.
+    pub fn send(&mut self, bytes: &[u8]) {
         self.0.get_mut().write_all(bytes).unwrap();
     }
 
     /// The socket, to set its options or to send from another thread.
-    pub(super) fn socket(&self) -> &TcpStream {
+    pub fn socket(&self) -> &TcpStream {
         self.0.get_ref()
     }
 
     /// Waits until the next reply has begun, and leaves it unread.
-    pub(super) fn wait_for_reply(&mut self) {
+    pub fn wait_for_reply(&mut self) {
         assert!(!self.0.fill_buf().unwrap().is_empty());
     }
 
     /// Closes the sending side of the connection.
-    pub(super) fn close_write(&mut self) {
+    pub fn close_write(&mut self) {
         self.0.get_mut().shutdown(std::net::Shutdown::Write).unwrap();
     }
 
     /// Sends one command and returns the reply.
-    pub(super) fn ask(&mut self, arguments: &[&str]) -> Reply {
+    pub fn ask(&mut self, arguments: &[&str]) -> Reply {
         self.send(&command(arguments));
         self.reply()
     }
 
     /// Like [`Self::ask`], for a command whose arguments contain no spaces. Returns the reply as text.
-    pub(super) fn say(&mut self, line: &str) -> String {
+    pub fn say(&mut self, line: &str) -> String {
         self.ask(&line.split(' ').collect::<Vec<_>>()).to_string()
     }
 
     /// Sends a command whose reply is a text.
-    pub(super) fn text(&mut self, arguments: &[&str]) -> String {
+    pub fn text(&mut self, arguments: &[&str]) -> String {
         match self.ask(arguments) {
             Reply::Text(text) => text,
             other => panic!("not a text: {other}"),
         }
     }
 
-    pub(super) fn reply(&mut self) -> Reply {
+    /// The next reply.
+    pub fn reply(&mut self) -> Reply {
         self.try_reply().unwrap()
     }
 
-    /// The next reply, or an error if the connection ends before it.
-    pub(super) fn try_reply(&mut self) -> io::Result<Reply> {
+    /// The next reply.
+    ///
+    /// # Errors
+    /// If the connection ends before the reply.
+    pub fn try_reply(&mut self) -> io::Result<Reply> {
         let mut line = String::new();
         if self.0.read_line(&mut line)? == 0 {
             return Err(io::ErrorKind::UnexpectedEof.into());
@@ -138,7 +156,10 @@ impl Client {
     }
 
     /// The bytes of the next reply. If it is unordered, the items of its lists are sorted.
-    pub(super) fn raw_reply(&mut self, is_unordered: bool) -> io::Result<Vec<u8>> {
+    ///
+    /// # Errors
+    /// If the connection ends before the reply.
+    pub fn raw_reply(&mut self, is_unordered: bool) -> io::Result<Vec<u8>> {
         let mut reply = Vec::new();
         if self.0.read_until(b'\n', &mut reply)? == 0 {
             return Err(io::ErrorKind::UnexpectedEof.into());
@@ -165,14 +186,14 @@ impl Client {
     }
 
     /// Everything until the server closes the connection.
-    pub(super) fn rest(&mut self) -> String {
+    pub fn rest(&mut self) -> String {
         let mut rest = Vec::new();
         self.0.read_to_end(&mut rest).unwrap();
         String::from_utf8(rest).unwrap()
     }
 
     /// The address of this client.
-    pub(super) fn address(&self) -> SocketAddr {
+    pub fn address(&self) -> SocketAddr {
         self.0.get_ref().local_addr().unwrap()
     }
 
@@ -182,7 +203,7 @@ impl Client {
 }
 
 /// The texts of a list or a set.
-pub(super) fn texts(reply: Reply) -> Vec<String> {
+pub fn texts(reply: Reply) -> Vec<String> {
     let (Reply::List(items) | Reply::Set(items)) = reply else { panic!("not a list: {reply}") };
     let text = |item| match item {
         Reply::Text(text) => text,
@@ -192,7 +213,7 @@ pub(super) fn texts(reply: Reply) -> Vec<String> {
 }
 
 /// The next cursor and the names in the reply to a scan.
-pub(super) fn scanned(reply: Reply) -> (String, Vec<String>) {
+pub fn scanned(reply: Reply) -> (String, Vec<String>) {
     let Reply::List(items) = reply else { panic!("not a list: {reply}") };
     let [Reply::Text(next), names] = &items[..] else { panic!("{items:?}") };
     // Clients in JavaScript need exact doubles.
@@ -201,12 +222,12 @@ pub(super) fn scanned(reply: Reply) -> (String, Vec<String>) {
 }
 
 /// An encoded command.
-pub(super) fn command(arguments: &[&str]) -> Vec<u8> {
+pub fn command(arguments: &[&str]) -> Vec<u8> {
     binary_command(arguments)
 }
 
 /// An encoded command whose arguments need not be UTF-8.
-pub(super) fn binary_command(arguments: &[impl AsRef<[u8]>]) -> Vec<u8> {
+pub fn binary_command(arguments: &[impl AsRef<[u8]>]) -> Vec<u8> {
     let mut bytes = format!("*{}\r\n", arguments.len()).into_bytes();
     for argument in arguments {
         let argument = argument.as_ref();
@@ -218,69 +239,13 @@ pub(super) fn binary_command(arguments: &[impl AsRef<[u8]>]) -> Vec<u8> {
 }
 
 /// A node in memory with a Redis port and these settings.
-pub(super) fn node(more: &[&str]) -> Node {
+pub fn node(more: &[&str]) -> Node {
     let memory = ["--redis", "127.0.0.1:0", "--in-memory"];
     Node::start("unused".as_ref(), &[&memory, more].concat())
 }
 
 /// The Redis port of a node.
-pub(super) fn port(node: &Node) -> u16 {
+pub fn port(node: &Node) -> u16 {
     let address = node.redis.as_ref().expect("the node has no Redis port");
     address.rsplit(':').next().unwrap().parse().unwrap()
-}
-
-/// A running Redis server.
-pub(super) struct Redis {
-    child: Child,
-    pub(super) port: u16,
-}
-
-impl Redis {
-    /// Starts Redis. If it is not installed, prints a message to standard error and returns `None`. CI must have it.
-    pub(super) fn start() -> Option<Self> {
-        // Redis can't choose a free port itself. If another process takes this one first, the test fails.
-        let port = free_address().port();
-        let mut server = Command::new("redis-server");
-        server.args([
-            "--bind",
-            "127.0.0.1",
-            "--save",
-            "",
-            "--appendonly",
-            "no",
-            "--databases",
-            "1",
-        ]);
-        server.args(["--port", &port.to_string()]).stdout(Stdio::null()).stdin(Stdio::null());
-        match server.spawn() {
-            Ok(child) => Some(Self { child, port }),
-            Err(error) => {
-                assert!(std::env::var_os("CI").is_none(), "CI must have redis-server: {error}");
-                let skipped = format!(
-                    "SKIPPED the comparison with Redis: can't start redis-server: {error}\n"
-                );
-                io::stderr().write_all(skipped.as_bytes()).unwrap();
-                None
-            }
-        }
-    }
-
-    /// Connects, once the server accepts connections.
-    pub(super) fn client(&self) -> Client {
-        let deadline = Instant::now() + TIMEOUT;
-        loop {
-            match Client::connect(self.port) {
-                Ok(client) => return client,
-                Err(error) => assert!(Instant::now() < deadline, "can't connect to Redis: {error}"),
-            }
-            std::thread::sleep(std::time::Duration::from_millis(10));
-        }
-    }
-}
-
-impl Drop for Redis {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
 }

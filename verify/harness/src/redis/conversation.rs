@@ -1,13 +1,13 @@
 //! Compares the replies of a node, and of Redis, with those in `conversation.txt`.
 
-use super::client::{Client, Redis, node};
+use super::Client;
 
 /// The lines are `> COMMAND` and `< REPLY`. If the reply of a node differs, `<` marks the reply of Redis, and `=` that
 /// of the node. A reply is compared up to its first `…`.
 const CONVERSATION: &str = include_str!("conversation.txt");
 
 /// Sends all commands to a server and checks the replies. `mark` starts the replies of this server, if they differ.
-fn check_replies(mut client: Client, mark: char) {
+pub fn check_replies(mut client: Client, mark: char) {
     let mut lines = CONVERSATION.lines().enumerate().peekable();
     let mut commands = 0;
     while let Some((number, line)) = lines.next() {
@@ -36,17 +36,4 @@ fn check_replies(mut client: Client, mark: char) {
         commands += 1;
     }
     assert!(commands > 80, "{commands} commands");
-}
-
-#[test]
-fn a_node_gives_the_documented_replies() {
-    let node = node(&[]);
-    check_replies(Client::of(&node), '=');
-}
-
-#[test]
-fn redis_gives_the_documented_replies() {
-    if let Some(redis) = Redis::start() {
-        check_replies(redis.client(), '<');
-    }
 }
