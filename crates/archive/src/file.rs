@@ -122,6 +122,8 @@ fn lock(partial: &Path) -> io::Result<File> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn names(folder: &Path) -> Vec<String> {
@@ -162,8 +164,8 @@ mod tests {
         let path = folder.path().join("f");
         let late = PendingFile::begin(&path, false).unwrap();
         std::fs::write(&path, "old").unwrap();
-        assert!(matches!(late.publish(), Err(ArchiveError::Exists { .. })));
-        assert!(matches!(PendingFile::begin(&path, false), Err(ArchiveError::Exists { .. })));
+        assert_matches!(late.publish(), Err(ArchiveError::Exists { .. }));
+        assert_matches!(PendingFile::begin(&path, false).err(), Some(ArchiveError::Exists { .. }));
         assert_eq!(std::fs::read(&path).unwrap(), b"old");
         PendingFile::begin(&path, true).unwrap().publish().unwrap();
         assert_eq!(std::fs::read(&path).unwrap(), b"");

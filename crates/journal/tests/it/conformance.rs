@@ -1,5 +1,6 @@
 //! One test suite for all implementations of [`Disk`]: the file system and the simulated disk.
 
+use std::assert_matches;
 use std::io::ErrorKind;
 use std::time::{Duration, Instant};
 
@@ -101,7 +102,7 @@ fn a_folder_is_locked_while_it_is_in_use() {
     let folder = tempfile::tempdir().unwrap();
     let disk = FileDisk::open(folder.path()).unwrap();
     let error = FileDisk::open(folder.path()).unwrap_err();
-    assert!(matches!(&error, JournalError::Locked { .. }));
+    assert_matches!(&error, JournalError::Locked { .. });
     assert!(error.to_string().contains(folder.path().to_str().unwrap()), "{error}");
     let clone = disk.clone();
     drop(disk);

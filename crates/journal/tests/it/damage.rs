@@ -1,5 +1,7 @@
 //! Tests that damaged files are never ignored: the journal doesn't open, and the error names the file.
 
+use std::assert_matches;
+
 use likewise_journal::disk::Disk;
 use likewise_journal::disk::memory::{Faults, MemoryDisk};
 use likewise_journal::error::{Corruption, JournalError};
@@ -92,7 +94,7 @@ fn damage_at_the_end_of_a_full_segment_is_detected() {
     let records = records_of_full(&bytes);
     bytes[records + 26] ^= 1;
     disk.put(FIRST, &bytes);
-    assert!(matches!(open_error(&disk).0, JournalError::Corrupt { file, .. } if file == FIRST));
+    assert_matches!(open_error(&disk).0, JournalError::Corrupt { file, .. } if file == FIRST);
     bytes[records..].fill(0);
     disk.put(FIRST, &bytes);
     let (_, text) = open_error(&disk);
@@ -197,7 +199,7 @@ fn a_truncated_segment_is_detected() {
     for len in (0..HEADER).chain(offsets).chain([4000, 4095]) {
         disk.put(FIRST, &whole[..len]);
         let (error, text) = open_error(&disk);
-        assert!(matches!(error, JournalError::Corrupt { .. }) && text.contains(FIRST), "{text}");
+        assert_matches!(error, JournalError::Corrupt { .. } if text.contains(FIRST), "{text}");
     }
 }
 
@@ -281,7 +283,7 @@ fn newer_formats_are_rejected() {
     }
     let store = String::from_utf8(disk.bytes("store").unwrap()).unwrap();
     disk.put("store", store.replace("format 2", "format 3").as_bytes());
-    assert!(matches!(open_error(&disk).0, JournalError::NewerFormat { found: 3, known: 2, .. }));
+    assert_matches!(open_error(&disk).0, JournalError::NewerFormat { found: 3, known: 2, .. });
 }
 
 #[test]
@@ -297,7 +299,7 @@ fn a_damaged_or_missing_store_file_is_detected() {
     let error = Journal::open(disk.clone(), renamed, &state()).unwrap_err();
     assert!(error.to_string().contains("\"likes-0\""), "{error}");
     disk.remove("store").unwrap();
-    assert!(matches!(open_error(&disk).0, JournalError::StoreMissing { .. }));
+    assert_matches!(open_error(&disk).0, JournalError::StoreMissing { .. });
     let invalid_name = Options { node: "a\nb".into(), ..options() };
     assert!(Journal::open(MemoryDisk::default(), invalid_name, &state()).is_err());
 }

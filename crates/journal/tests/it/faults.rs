@@ -1,5 +1,7 @@
 //! Tests full and failing disks: only durable data is acknowledged, no record is torn, and no sync is retried.
 
+use std::assert_matches;
+
 use likewise_journal::disk::Disk;
 use likewise_journal::disk::memory::{Faults, MemoryDisk};
 use likewise_journal::error::JournalError;
@@ -72,7 +74,7 @@ fn a_failed_sync_poisons_the_journal_and_is_never_retried() {
     let syncs = disk.syncs();
     disk.set_faults(Faults { sync: true, ..Faults::default() });
     let error = journal.commit([&delta(3)]).unwrap_err();
-    assert!(matches!(error, JournalError::Poisoned { .. }), "{error:?}");
+    assert_matches!(error, JournalError::Poisoned { .. });
     disk.set_faults(Faults::default());
     for error in [
         journal.commit([&delta(4)]).unwrap_err(),
@@ -98,9 +100,9 @@ fn a_failed_write_poisons_the_journal() {
     let (mut journal, state, _) = open(&disk).unwrap();
     commit(&mut journal, &state, 0..3);
     disk.set_faults(Faults { write: true, ..Faults::default() });
-    assert!(matches!(journal.commit([&delta(3)]).unwrap_err(), JournalError::Poisoned { .. }));
+    assert_matches!(journal.commit([&delta(3)]).unwrap_err(), JournalError::Poisoned { .. });
     disk.set_faults(Faults::default());
-    assert!(matches!(journal.commit([&delta(3)]).unwrap_err(), JournalError::Poisoned { .. }));
+    assert_matches!(journal.commit([&delta(3)]).unwrap_err(), JournalError::Poisoned { .. });
     assert_holds_exactly(&open(&disk).unwrap().1, 3);
 }
 
@@ -110,7 +112,7 @@ fn a_failed_sync_of_the_folder_poisons_the_journal() {
     let (mut journal, _, _) = open(&disk).unwrap();
     disk.set_faults(Faults { sync_folder: true, ..Faults::default() });
     let (persisted, error) = commit_until_error(&mut journal);
-    assert!(matches!(error, JournalError::Poisoned { .. }), "{error:?}");
+    assert_matches!(error, JournalError::Poisoned { .. });
     assert_holds_exactly(&open(&all_lost(&disk)).unwrap().1, persisted);
     disk.set_faults(Faults::default());
     assert_holds_exactly(&open(&disk).unwrap().1, persisted);
@@ -174,7 +176,7 @@ fn a_missing_record_is_damage_only_if_a_later_one_was_written_after_its_sync() {
     let mut bytes = whole;
     bytes[64 + size..][..size].fill(0);
     disk.put(name, &bytes);
-    assert!(matches!(open(&disk).err().unwrap(), JournalError::Corrupt { .. }));
+    assert_matches!(open(&disk).err().unwrap(), JournalError::Corrupt { .. });
 }
 
 #[test]

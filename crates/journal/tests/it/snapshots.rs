@@ -1,5 +1,7 @@
 //! Tests of snapshots, and of the removal of files that they replace.
 
+use std::assert_matches;
+
 use likewise_journal::disk::Disk;
 use likewise_journal::disk::memory::{Faults, MemoryDisk};
 use likewise_journal::error::JournalError;
@@ -94,7 +96,7 @@ fn a_failed_snapshot_leaves_no_files_and_loses_no_data() {
     }
     let job = journal.begin_snapshot().unwrap();
     let error = job.run(&state, || false).unwrap_err();
-    assert!(matches!(error, JournalError::Interrupted { .. }));
+    assert_matches!(error, JournalError::Interrupted { .. });
     assert_holds_exactly(&open(&disk).unwrap().1, number);
     take_snapshot(&mut journal, &state);
     assert_holds_exactly(&open(&disk).unwrap().1, number);

@@ -1,5 +1,6 @@
 //! Tests of reading a journal while it is written, and of the segments that are retained for that.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use likewise_journal::disk::memory::{Faults, MemoryDisk};
@@ -78,7 +79,7 @@ fn a_reader_that_has_seen_lost_records_is_refused_although_their_numbers_return(
     let (mut journal, state) = start(&all_lost(&disk), 2, 0);
     commit(&mut journal, &state, 7..9);
     assert_eq!(read(&journal, durable, ALL).unwrap(), [7, 8]);
-    assert!(matches!(read(&journal, ahead, ALL), Err(TailError::Diverged)));
+    assert_matches!(read(&journal, ahead, ALL), Err(TailError::Diverged));
 }
 
 #[test]
@@ -89,12 +90,12 @@ fn damaged_runs_or_missing_removals_refuse_earlier_readers_and_lose_no_like() {
     commit(&mut journal, &state, 0..3);
     disk.put("runs", &[1; 4_096]);
     let (mut journal, state) = start(&disk, 2, 0);
-    assert!(matches!(read(&journal, first, ALL), Err(TailError::Diverged)));
+    assert_matches!(read(&journal, first, ALL), Err(TailError::Diverged));
     crate::assert_holds_exactly(&state, 3);
     let (second, mut incomplete) = (journal.tail().end(), Removals::default());
     incomplete.is_incomplete = true;
     journal.commit_with_removals([&delta_of([3])], [&incomplete]).unwrap();
-    assert!(matches!(read(&start(&disk, 7, 0).0, second, ALL), Err(TailError::Diverged)));
+    assert_matches!(read(&start(&disk, 7, 0).0, second, ALL), Err(TailError::Diverged));
 }
 
 #[test]
@@ -105,10 +106,10 @@ fn a_reader_of_an_empty_node_is_refused_once_the_node_has_adopted_an_image() {
     assert!(journal.tail().read(of_empty_node, ALL).is_ok());
     image.merge_delta(&delta_of(0..3));
     journal.adopt(&image).unwrap();
-    assert!(matches!(journal.tail().read(of_empty_node, ALL), Err(TailError::Diverged)));
+    assert_matches!(journal.tail().read(of_empty_node, ALL), Err(TailError::Diverged));
     drop(journal);
     let (restarted, _) = start(&all_lost(&disk), 9, 0);
-    assert!(matches!(restarted.tail().read(of_empty_node, ALL), Err(TailError::Diverged)));
+    assert_matches!(restarted.tail().read(of_empty_node, ALL), Err(TailError::Diverged));
 }
 
 #[test]
@@ -120,7 +121,7 @@ fn segments_are_retained_for_their_time_also_across_a_restart() {
     assert_eq!(read(&journal, bookmarks[0], ALL).unwrap(), [0, 1, 2]);
     journal.set_time(1_100);
     journal.expire().unwrap();
-    assert!(matches!(read(&journal, bookmarks[0], ALL), Err(TailError::Expired)));
+    assert_matches!(read(&journal, bookmarks[0], ALL), Err(TailError::Expired));
     // This position is at the end of the segment that is gone.
     assert_eq!(read(&journal, bookmarks[1], ALL).unwrap(), [1, 2]);
     assert_eq!((journal.stats().oldest_file, journal.stats().retained_bytes), (1, 4_096));

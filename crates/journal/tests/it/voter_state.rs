@@ -1,5 +1,7 @@
 //! Tests that the voter state is replaced atomically, and that damage is detected.
 
+use std::assert_matches;
+
 use likewise_journal::disk::memory::Faults;
 use likewise_journal::writer::{Batch, BatchId};
 
@@ -47,7 +49,7 @@ fn a_write_can_be_retried_after_a_full_disk_but_not_after_other_failures() {
     disk.set_faults(Faults::default());
     journal.write_voter_state(&[1]).unwrap();
     disk.set_faults(Faults { changes_max: Some(0), ..Faults::default() });
-    assert!(matches!(journal.write_voter_state(&[2]), Err(JournalError::Poisoned { .. })));
+    assert_matches!(journal.write_voter_state(&[2]), Err(JournalError::Poisoned { .. }));
     disk.set_faults(Faults::default());
     assert!(journal.write_voter_state(&[2]).is_err(), "a failed write is never retried");
 }

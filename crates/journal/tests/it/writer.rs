@@ -1,5 +1,6 @@
 //! Tests of the writer thread: acknowledgements, stalls and shutdown.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver};
 use std::time::{Duration, Instant};
@@ -358,7 +359,7 @@ fn the_id_of_an_erased_user_leaves_all_files() {
     // No more snapshots are due. Events of the earlier snapshots may still arrive.
     let snapshots = node.writer.stats().read().snapshots;
     while let Ok(event) = node.events.recv_timeout(Duration::from_millis(500)) {
-        assert!(matches!(event, Event::SnapshotWritten { .. }), "{event:?}");
+        assert_matches!(event, Event::SnapshotWritten { .. });
         assert_eq!(node.writer.stats().read().snapshots, snapshots);
     }
     node.writer.close().unwrap();

@@ -208,6 +208,8 @@ fn write(file: &Path, content: &ShardFile) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use likewise_journal::disk::file::FileDisk;
     use likewise_journal::journal::{Journal, Options};
     use likewise_journal::store::StoreId;
@@ -242,7 +244,7 @@ mod tests {
         let check = |state| check(folder.path(), &own(&["a", "b"], "a"), &state);
         check(state(2, 0)).unwrap();
         check(state(1, 0)).unwrap();
-        assert!(matches!(check(state(2, 1)), Err(ShardFileError::OtherKey { .. })));
+        assert_matches!(check(state(2, 1)), Err(ShardFileError::OtherKey { .. }));
         check(state(1, 1)).unwrap();
         let file = folder.path().join(NAME);
         assert_eq!(
@@ -250,7 +252,7 @@ mod tests {
             include_str!("../../tests/it/golden/shards-2.toml")
         );
         fs::write(file, "version = 3").unwrap();
-        assert!(matches!(check(state(1, 1)), Err(ShardFileError::Newer { found: 3, .. })));
+        assert_matches!(check(state(1, 1)), Err(ShardFileError::Newer { found: 3, .. }));
     }
 
     #[test]
@@ -264,7 +266,7 @@ mod tests {
         journal.snapshot_written(draft).unwrap();
         fs::write(folder.path().join(NAME), include_str!("../../tests/it/golden/shards-1.toml"))
             .unwrap();
-        assert!(matches!(check(state(2, 1)), Err(ShardFileError::OtherKey { .. })));
+        assert_matches!(check(state(2, 1)), Err(ShardFileError::OtherKey { .. }));
         // The node starts even if it can't write the new version.
         fs::create_dir(folder.path().join("shards.tmp")).unwrap();
         check(state(1, 1)).unwrap();

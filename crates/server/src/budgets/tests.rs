@@ -1,5 +1,6 @@
 //! Shares of pools, and budgets over time, on a paused clock.
 
+use std::assert_matches;
 use std::future::pending;
 
 use bytes::Bytes;
@@ -124,7 +125,7 @@ async fn disconnecting_does_not_make_reads_free() {
         let read = in_turn(Some(&ann), pending::<Result<(), Exceeded>>());
         assert!(timeout(Duration::from_secs(2), read).await.is_err());
     }
-    assert!(matches!(read(&ann, 1).await, Err(Exceeded::Work { .. })));
+    assert_matches!(read(&ann, 1).await, Err(Exceeded::Work { .. }));
     read(&visitor(&budgets, "bob"), 1).await.unwrap();
 }
 

@@ -1,5 +1,7 @@
 //! Only nodes with the same secret can open a packet, and a changed packet never opens.
 
+use std::assert_matches;
+
 use likewise_replica::limits::GOSSIP_BYTES_MAX;
 use likewise_state::hex;
 use rand::rngs::SmallRng;
@@ -50,7 +52,7 @@ fn an_old_packet_is_rejected_if_the_cluster_has_a_secret() {
         assert!(open(&ours, &sealed(&ours), NOW + later - earlier).is_ok());
     }
     let late = NOW + WINDOW + Duration::from_secs(1);
-    assert!(matches!(open(&ours, &sealed(&ours), late), Err(PacketError::Stale { .. })));
+    assert_matches!(open(&ours, &sealed(&ours), late), Err(PacketError::Stale { .. }));
     assert!(open(&unprotected, &sealed(&unprotected), late).is_ok());
 }
 

@@ -1,5 +1,6 @@
 //! Nodes that share a cluster, a secret and a version get a link. Others learn why not.
 
+use std::assert_matches;
 use std::path::Path;
 
 use likewise_state::digest::Digest;
@@ -94,7 +95,7 @@ async fn a_link_uses_the_newest_common_version_and_fails_without_one() {
     let text = error.unwrap().to_string();
     assert!(text.contains("versions 2 to 3") && text.contains("1 to 1"), "{text}");
     let reply = reply.try_into().unwrap();
-    assert!(matches!(check_reply(&reply, ONE), Err(LinkError::Version { theirs: ONE, .. })));
+    assert_matches!(check_reply(&reply, ONE), Err(LinkError::Version { theirs: ONE, .. }));
 }
 
 /// The version that the two sides agree on; `None` if they have none in common.

@@ -1,5 +1,6 @@
 //! Frames arrive complete however the network splits the bytes, and damage is always detected.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex};
@@ -64,7 +65,7 @@ async fn a_frame_that_claims_to_be_too_long_is_rejected_before_it_is_read() {
     left.writer.plain.extend_from_slice(&u32::MAX.to_be_bytes());
     left.writer.flush().await.unwrap();
     let error = right.reader.next().await.unwrap_err();
-    assert!(matches!(error, LinkError::FrameTooLarge { bytes: 4_294_967_295, .. }), "{error}");
+    assert_matches!(error, LinkError::FrameTooLarge { bytes: 4_294_967_295, .. });
 }
 
 #[tokio::test(start_paused = true)]
@@ -129,7 +130,7 @@ async fn a_message_that_is_changed_in_transit_is_detected() {
     for at in 0..43 {
         assert!(tapped(|bytes| bytes[at] ^= 0x10).await.is_err(), "byte {at}");
     }
-    assert!(matches!(tapped(|bytes| bytes.truncate(20)).await, Err(LinkError::Truncated)));
+    assert_matches!(tapped(|bytes| bytes.truncate(20)).await, Err(LinkError::Truncated));
     let repeated = tapped(|bytes| bytes.extend(bytes.clone())).await;
     assert_eq!(repeated.unwrap().unwrap(), b"a frame to be changed");
 }
@@ -158,7 +159,7 @@ async fn a_frame_may_take_long_while_its_bytes_flow() {
     sent.unwrap();
     assert!(received.unwrap() == Some(frame(200_000)));
 
-    assert!(matches!(reader.next_unless_silent(pause_max).await, Err(LinkError::ReadTimeout)));
+    assert_matches!(reader.next_unless_silent(pause_max).await, Err(LinkError::ReadTimeout));
     writer.write(&frame(200_000)).unwrap();
-    assert!(matches!(writer.flush_unless_stuck(pause_max).await, Err(LinkError::WriteTimeout)));
+    assert_matches!(writer.flush_unless_stuck(pause_max).await, Err(LinkError::WriteTimeout));
 }

@@ -206,6 +206,8 @@ impl<'a> WriteLine<'a> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     /// The lines of `pieces` as text; `None` for lines that are too long.
@@ -276,7 +278,7 @@ mod tests {
     #[test]
     fn strings_are_borrowed_unless_they_contain_escapes() {
         let line = WriteLine::parse(br#"{"post":"p","user":"u\u00e9","seen":null}"#).unwrap();
-        assert!(matches!(line.post.0, Cow::Borrowed("p")) && line.user.0 == "u\u{e9}");
+        assert_matches!(line.post.0, Cow::Borrowed("p") if line.user.0 == "u\u{e9}");
         assert_eq!((line.action(), line.seen()), (Action::Like, None));
     }
 
