@@ -31,9 +31,9 @@ jobs:
         # The stages of a job share most of what they compile.
         include:
           - stages: dependencies tidy lint manifests macos
-          - stages: build test examples clients clusters backups drills hiccups simulator
+          - stages: build test counterparts examples clients clusters backups drills hiccups simulator
           - stages: smoke wheels npm nextjs wordpress history fuzz harness model schedules long-simulator counts
-          - stages: long-clusters long-drills mirror imports s3 browser
+          - stages: long-clusters long-drills mirror imports s3 browser firefox
           - stages: proxies generated-clients redis-clients http2-clients bench package image cluster-guide
           - stages: update compatibility
     steps:

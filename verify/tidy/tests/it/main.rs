@@ -6,3 +6,4 @@ mod tidy;
 mod layers;
 mod links;
 mod releases;
+mod stages;
