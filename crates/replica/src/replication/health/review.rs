@@ -240,10 +240,10 @@ impl Peers {
         self.answer_pulls(runtime);
         let wait = self.review_start(runtime);
         let voters = self.tally_voters(now);
+        // The list says who counts, so no peer has to vouch for a new node.
+        self.readiness.doubts.is_learner &= !self.counts_voters() || wait.is_some();
         let readiness = &mut self.readiness;
         let contacts = &self.contacts;
-        // The list says who counts, so no peer has to vouch for a new node.
-        readiness.doubts.is_learner &= voters.is_none() || wait.is_some();
         readiness.doubts.count_nodes(contacts, now);
         let facts = Facts {
             must_copy: readiness.health == Health::Joining

@@ -106,8 +106,12 @@ impl Peers {
     }
 
     /// Counts the voters. Of several nodes with one name, the best one counts.
+    ///
+    /// `None` also at a node without slots. Such a node has no likes that could be old, so the voters of a closed shard can
+    /// stop in turn.
     pub(super) fn tally_voters(&self, now: Duration) -> Option<Tally> {
-        let voters = self.votes.list().filter(|_| self.counts_voters())?;
+        let has_slots = !self.readiness.doubts.serving.slots.is_empty();
+        let voters = self.votes.list().filter(|_| self.counts_voters() && has_slots)?;
         let mut tally = Tally::default();
         for number in 0..voters.names().len() {
             let named = self.contacts.by_node.iter().filter(|(_, it)| it.voter == Some(number));
