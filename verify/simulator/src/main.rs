@@ -245,8 +245,8 @@ fn print_totals(totals: &Totals) {
         stats.voters_recovered
     ));
     print(&format!(
-        "plain clicks: {} acknowledged, {} of them beyond the promise; {} given up by a proxy",
-        stats.plain_clicks, stats.exempt_clicks, stats.abandoned_clicks
+        "plain clicks: {} acknowledged, {} given up by a proxy",
+        stats.plain_clicks, stats.abandoned_clicks
     ));
     print(&format!(
         "lists of voters: {} changed, {} refused",
@@ -256,6 +256,7 @@ fn print_totals(totals: &Totals) {
         "marks: {} checks found a marked node that lacked a due like",
         stats.marked_lags
     ));
+    print(&format!("traces: {} lines, hash {:016x}", stats.lines, stats.hash));
 }
 
 fn print_shrunk(spec: &RunSpec, failure: &Failure, runs_max: usize) {

@@ -1,6 +1,6 @@
 //! How the simulator finds each planted mistake.
 
-use crate::scenario::Scenario::{self, Copies, Default, Health, Joins, Moving};
+use crate::scenario::Scenario::{self, Copies, Health, Joins, OneCopy, OneCopyMoving};
 
 mod asserted;
 mod clicks;
@@ -73,83 +73,83 @@ const CHECKED: &[Mistake] = &[
     // Replication, membership, storage and state.
     Mistake {
         name: "chunks are not merged",
-        run: (Default, 259),
+        run: (OneCopy, 259),
         found_by: &["all nodes converge"],
     },
     Mistake {
         name: "acknowledged before the sync",
-        run: (Default, 2),
+        run: (OneCopy, 2),
         found_by: &["an acknowledged write", "an acknowledged frame"],
     },
     Mistake {
         name: "writes are acknowledged before the sync",
-        run: (Default, 2),
+        run: (OneCopy, 2),
         found_by: &["an acknowledged write"],
     },
     Mistake {
         name: "frames are acknowledged before the sync",
-        run: (Default, 2),
+        run: (OneCopy, 2),
         found_by: &["an acknowledged frame"],
     },
     Mistake {
         name: "no repair after an overflow",
-        run: (Default, 16),
+        run: (OneCopy, 16),
         found_by: &["all nodes converge"],
     },
     Mistake {
         name: "no deadline for a changed outbox",
-        run: (Default, 2),
+        run: (OneCopy, 2),
         found_by: &["all nodes converge"],
     },
     Mistake {
         name: "only roots are compared",
-        run: (Default, 2),
+        run: (OneCopy, 2),
         found_by: &["all nodes converge"],
     },
     Mistake {
         name: "suspicion is not refuted",
-        run: (Default, 7),
+        run: (OneCopy, 7),
         found_by: &["a live suspect", "all nodes converge"],
     },
     Mistake {
         name: "a refuted suspicion still marks a member down",
-        run: (Default, 109),
+        run: (OneCopy, 109),
         found_by: &["a live suspect"],
     },
     Mistake {
         name: "a member that was marked down does not rejoin",
-        run: (Default, 8),
+        run: (OneCopy, 8),
         // Two such nodes may also mark each other down repeatedly.
         found_by: &["all nodes converge", "a run ends"],
     },
     Mistake {
         name: "seen is ignored",
-        run: (Default, 1),
+        run: (OneCopy, 1),
         found_by: &["the state of a node", "an answer"],
     },
     Mistake {
         name: "the later write wins",
-        run: (Default, 1),
+        run: (OneCopy, 1),
         found_by: &["the state of a node", "nothing panics"],
     },
     Mistake {
         name: "the later of two times wins",
-        run: (Default, 2),
+        run: (OneCopy, 2),
         found_by: &["the state of a node"],
     },
     Mistake {
         name: "a snapshot is not synced",
-        run: (Default, 16),
+        run: (OneCopy, 16),
         found_by: &["a journal can be recovered", "durable entries"],
     },
     Mistake {
         name: "a second transfer has no start flag",
-        run: (Default, 5),
+        run: (OneCopy, 5),
         found_by: &["the state of a node", "no node rejects", "all nodes converge"],
     },
     Mistake {
         name: "each chunk starts with an empty user table",
-        run: (Default, 259),
+        run: (OneCopy, 259),
         found_by: &[
             "the state of a node",
             "no node rejects",
@@ -159,59 +159,59 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "no repair after a stall",
-        run: (Default, 18),
+        run: (OneCopy, 18),
         found_by: &["all nodes converge"],
     },
     Mistake {
         name: "contexts are sent to peers that don't accept them",
-        run: (Default, 1),
+        run: (OneCopy, 1),
         found_by: &["only peers that accept"],
     },
     // Clients that merge their own writes.
     Mistake {
         name: "changes of clients are taken after the batch was closed",
-        run: (Default, 12),
+        run: (OneCopy, 12),
         found_by: &["an acknowledged write"],
     },
     Mistake {
         name: "a merged write waits for the batch before that of its changes",
-        run: (Default, 12),
+        run: (OneCopy, 12),
         found_by: &["an acknowledged write"],
     },
     // Deletions of posts and users.
     Mistake {
         name: "a deletion is a floor at the clock",
-        run: (Default, 177),
+        run: (OneCopy, 177),
         found_by: &[DELETED, ERASED, STAYS, REMOVED],
     },
     Mistake {
         name: "an entry does not prove its generations",
-        run: (Default, 39),
+        run: (OneCopy, 39),
         found_by: &[DELETED, ERASED],
     },
     Mistake {
         name: "the floor of a like is the highest floor",
-        run: (Default, 49),
+        run: (OneCopy, 49),
         found_by: &[DELETED, ERASED, REMOVED],
     },
     Mistake {
         name: "an entry under a floor is merged",
-        run: (Default, 9),
+        run: (OneCopy, 9),
         found_by: &[DELETED, ERASED, AGREE, REMOVED, "nothing panics"],
     },
     Mistake {
         name: "a floor is forgotten by a snapshot",
-        run: (Default, 39),
+        run: (OneCopy, 39),
         found_by: &[STAYS, REMOVED, "all nodes converge"],
     },
     Mistake {
         name: "a deletion that has not heard of another one does nothing",
-        run: (Default, 49),
+        run: (OneCopy, 49),
         found_by: &[STAYS, "all nodes converge", DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
         name: "an entry under the floor of a user is merged",
-        run: (Default, 39),
+        run: (OneCopy, 39),
         found_by: &[
             DELETED,
             ERASED,
@@ -223,238 +223,246 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "the floor of a user leaves earlier likes",
-        run: (Default, 39),
+        run: (OneCopy, 39),
         found_by: &[DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
         name: "a chunk brings an erased user back",
-        run: (Default, 197),
+        run: (OneCopy, 197),
         found_by: &[DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
         name: "voters compare a post without its floors",
-        run: (Default, 668),
+        run: (OneCopy, 668),
         found_by: &["a post is linearizable", "voters answer in the recovery phase"],
     },
     // Exclusive kinds.
-    Mistake { name: "a displaced choice stays", run: (Default, 33), found_by: &[ONE_CHOICE] },
+    Mistake { name: "a displaced choice stays", run: (OneCopy, 33), found_by: &[ONE_CHOICE] },
     Mistake {
         name: "the unlike of a group leaves the choice",
-        run: (Default, 26),
+        run: (OneCopy, 26),
         found_by: &["the unlike of a group leaves no choice"],
     },
     Mistake {
         name: "the choice that arrives first wins",
-        run: (Default, 37),
+        run: (OneCopy, 37),
         found_by: &["all nodes converge", "a switch leaves a choice"],
     },
     Mistake {
         name: "a new choice lacks the floor of its group",
-        run: (Default, 93),
+        run: (OneCopy, 93),
         found_by: &["versions only grow", "all nodes converge", REMOVED, "nothing panics"],
     },
     Mistake {
         name: "voters compare a choice without its group",
-        run: (Default, 780),
+        run: (OneCopy, 780),
         found_by: &["a choice is linearizable", "a switch leaves a choice"],
     },
     Mistake {
         name: "voters confirm a displaced choice without its winner",
-        run: (Default, 177),
+        run: (OneCopy, 177),
         found_by: &["a switch leaves a choice"],
     },
     Mistake {
         name: "a recovery counts snapshots from 0",
-        run: (Default, 6846),
+        run: (OneCopy, 6846),
         found_by: &["an erased id leaves"],
     },
     // The change feed.
-    Mistake { name: "there is no sweep", run: (Default, 26), found_by: CONSUMER },
-    Mistake { name: "the sweep comes early", run: (Default, 6), found_by: &["a sweep keeps"] },
+    Mistake { name: "there is no sweep", run: (OneCopy, 26), found_by: CONSUMER },
+    Mistake { name: "the sweep comes early", run: (OneCopy, 6), found_by: &["a sweep keeps"] },
     Mistake {
         name: "the floor of a user leaves no removals",
-        run: (Default, 77),
+        run: (OneCopy, 77),
         found_by: CONSUMER,
     },
     Mistake {
         name: "the floor of a post leaves no removals",
-        run: (Default, 77),
+        run: (OneCopy, 77),
         found_by: CONSUMER,
     },
     Mistake {
         name: "the floor of a post is taken to be above all that it removes",
-        run: (Default, 257),
+        run: (OneCopy, 257),
         found_by: CONSUMER,
     },
-    Mistake { name: "the feed skips a void unlike", run: (Default, 86), found_by: CONSUMER },
-    Mistake { name: "a displaced choice is not journaled", run: (Default, 37), found_by: CONSUMER },
+    Mistake { name: "the feed skips a void unlike", run: (OneCopy, 86), found_by: CONSUMER },
+    Mistake { name: "a displaced choice is not journaled", run: (OneCopy, 37), found_by: CONSUMER },
     Mistake {
         name: "a removal takes likes of any version",
-        run: (Default, 26),
+        run: (OneCopy, 26),
         found_by: CONSUMER,
     },
     Mistake {
         name: "the feed sends the values in the journal",
-        run: (Default, 77),
+        run: (OneCopy, 77),
         found_by: &["no removed like leaves"],
     },
-    Mistake { name: "runs are counted", run: (Default, 217), found_by: CONSUMER },
+    Mistake { name: "runs are counted", run: (OneCopy, 217), found_by: CONSUMER },
     Mistake {
         name: "a reader is accepted if its position exists",
-        run: (Default, 104_717),
+        run: (OneCopy, 104_717),
         found_by: CONSUMER,
     },
     Mistake {
         name: "a barrier does not wait for the batch",
-        run: (Default, 77),
+        run: (OneCopy, 77),
         found_by: JOURNALED,
     },
     Mistake {
         name: "a snapshot does not sync the journal",
-        run: (Default, 12_277),
+        run: (OneCopy, 12_277),
         found_by: JOURNALED,
     },
-    Mistake { name: "a bulk transfer is not journaled", run: (Default, 37), found_by: JOURNALED },
-    Mistake { name: "expired records are skipped", run: (Default, 26), found_by: CONSUMER },
-    Mistake { name: "a scan goes on in another process", run: (Default, 2257), found_by: CONSUMER },
+    Mistake { name: "a bulk transfer is not journaled", run: (OneCopy, 37), found_by: JOURNALED },
+    Mistake { name: "expired records are skipped", run: (OneCopy, 26), found_by: CONSUMER },
+    Mistake { name: "a scan goes on in another process", run: (OneCopy, 2257), found_by: CONSUMER },
     Mistake {
         name: "the first page of a replay has items",
-        run: (Default, 2937),
+        run: (OneCopy, 2937),
         found_by: CONSUMER,
     },
     Mistake {
         name: "retained segments don't count as files",
-        run: (Default, 97),
+        run: (OneCopy, 97),
         found_by: &["an erased id leaves"],
     },
     // Voters and coordinators.
-    Mistake { name: "a read returns the merged state", run: (Default, 36), found_by: &[POST] },
+    Mistake { name: "a read returns the merged state", run: (OneCopy, 36), found_by: &[POST] },
     Mistake {
         name: "requests about one user read only one like",
-        run: (Default, 1),
+        run: (OneCopy, 1),
         found_by: &[POST],
     },
     Mistake {
         name: "a majority of reachable voters is enough",
-        run: (Default, 4),
+        run: (OneCopy, 4),
         found_by: &[POST, LIKE],
     },
     Mistake {
         name: "a wiped voter is active at once",
-        run: (Default, 318),
+        run: (OneCopy, 318),
         // The first node of a voter has no data to lose, so this affects only replacements.
         found_by: &[POST, LIKE],
     },
-    Mistake { name: "voters reply before the sync", run: (Default, 230), found_by: &[POST, LIKE] },
+    Mistake { name: "voters reply before the sync", run: (OneCopy, 230), found_by: &[POST, LIKE] },
     Mistake {
         name: "replies of replaced voters count",
-        run: (Default, 88),
+        run: (OneCopy, 88),
         found_by: &[POST, LIKE],
     },
     Mistake {
         name: "readers join a round that has started",
-        run: (Default, 16_943),
+        run: (OneCopy, 16_943),
         found_by: &[POST],
     },
     Mistake {
         name: "a write without a target starts with a guess",
-        run: (Default, 4),
+        run: (OneCopy, 4),
         found_by: &[POST, LIKE],
     },
-    Mistake { name: "a list is not the agreed one", run: (Default, 14_950), found_by: &[POST] },
+    Mistake { name: "a list is not the agreed one", run: (OneCopy, 14_950), found_by: &[POST] },
     Mistake {
         name: "the length of a like is not written back",
-        run: (Default, 78),
+        run: (OneCopy, 78),
         found_by: &[LIKE],
     },
     // Shards.
     Mistake {
         name: "a write without a version is sent again",
-        run: (Default, 10),
+        run: (OneCopy, 10),
         found_by: &["no write is done twice"],
     },
     Mistake {
         name: "a node catches up with another shard",
-        run: (Default, 26),
+        run: (OneCopy, 26),
         found_by: &["a node catches up with its shard"],
     },
     Mistake {
         name: "a node asks another one each time",
-        run: (Default, 10),
+        run: (OneCopy, 10),
         found_by: &[GOES_BACK],
     },
     Mistake {
         name: "the floor of a user stays in one shard",
-        run: (Default, 206),
+        run: (OneCopy, 206),
         found_by: &["no like after a deletion is lost", STAYS, REMOVED],
     },
     Mistake {
         name: "the floors of a user differ between shards",
-        run: (Default, 1311),
+        run: (OneCopy, 1311),
         found_by: &["no like after a deletion is lost"],
     },
     Mistake {
         name: "outcomes come back in another order",
-        run: (Default, 16),
+        run: (OneCopy, 16),
         found_by: &["an answer has the requested length", "an acknowledged write is durable"],
     },
     // Moving slots.
-    Mistake { name: "one confirmation is enough", run: (Moving, 13), found_by: &[DROPPED] },
+    Mistake { name: "one confirmation is enough", run: (OneCopyMoving, 13), found_by: &[DROPPED] },
     Mistake {
         name: "a confirmation is given before the sync",
-        run: (Moving, 19),
+        run: (OneCopyMoving, 19),
         found_by: &[DROPPED],
     },
     Mistake {
         name: "the map is told before it is durable",
-        run: (Moving, 1),
+        run: (OneCopyMoving, 1),
         found_by: &["a map is durable"],
     },
-    Mistake { name: "the file still names a dropped slot", run: (Moving, 1), found_by: &[DROPPED] },
+    Mistake {
+        name: "the file still names a dropped slot",
+        run: (OneCopyMoving, 1),
+        found_by: &[DROPPED],
+    },
     Mistake {
         name: "a slot is served after its first chunk",
-        run: (Moving, 176),
+        run: (OneCopyMoving, 176),
         found_by: &["a node serves a slot only when", DROPPED],
     },
     Mistake {
         name: "a confirmation counts under another map",
-        run: (Moving, 13),
+        run: (OneCopyMoving, 13),
         found_by: &[DROPPED],
     },
     Mistake {
         name: "a confirmation counts although something came since",
-        run: (Moving, 19),
+        run: (OneCopyMoving, 19),
         found_by: &[DROPPED],
     },
-    Mistake { name: "a confirmation outlives its link", run: (Moving, 7209), found_by: &[DROPPED] },
+    Mistake {
+        name: "a confirmation outlives its link",
+        run: (OneCopyMoving, 7209),
+        found_by: &[DROPPED],
+    },
     Mistake {
         name: "a node answers for a slot that it has stopped serving",
-        run: (Moving, 84),
+        run: (OneCopyMoving, 84),
         found_by: &[GOES_BACK],
     },
     Mistake {
         name: "a node stops serving before its outbox has arrived",
-        run: (Moving, 118),
+        run: (OneCopyMoving, 118),
         found_by: &[GOES_BACK],
     },
     Mistake {
         name: "replication follows the map only",
-        run: (Moving, 4),
+        run: (OneCopyMoving, 4),
         found_by: &["a like reaches all"],
     },
     Mistake {
         name: "the assignment looks at who is alive",
-        run: (Moving, 2),
+        run: (OneCopyMoving, 2),
         found_by: &["only an operator moves"],
     },
     Mistake {
         name: "the feed has slots that the node does not answer for",
-        run: (Moving, 137),
+        run: (OneCopyMoving, 137),
         found_by: CONSUMER,
     },
     Mistake {
         name: "a node that has missed a reopening drops an unlike",
-        run: (Default, 879),
+        run: (OneCopy, 879),
         found_by: &[CLICK],
     },
     // Copies and zones.

@@ -29,7 +29,7 @@ pub use quorum::QuorumOptions;
 pub(crate) use scenes::SCENE_START;
 pub use scenes::{Scene, UNMARKED_LAG_MAX};
 
-/// The most nodes of a shard at which two copies keep each click without voters.
+/// The nodes of a shard in the guide to a cluster. All of them are voters.
 pub(crate) const RECIPE_NODES: usize = 3;
 
 /// The fraction of runs with so many users and such long names that snapshots and slot transfers take more than one
@@ -45,7 +45,7 @@ pub(crate) const ENTRY_BYTES_MAX: usize = 40;
 /// The least entries a frame in these runs. With one at a time a transfer takes minutes.
 const CROWD_FRAME: usize = 16;
 
-/// The fraction of runs without voters that have several shards.
+/// The fraction of runs without clients of the voters that have several shards.
 const SHARDED: f64 = 0.5;
 const SHARDS_MAX: usize = 4;
 const SHARD_MACHINES_MAX: usize = 3;
@@ -114,9 +114,9 @@ pub struct Options {
     pub is_gentle: bool,
     /// The kinds of faults that may happen, by the bits of [`crate::schedule::Kind`].
     pub kinds: u32,
-    /// The voters, in some runs.
+    /// The `quorum` and `linearizable` clients and their voters, in some runs.
     pub quorum: Option<QuorumOptions>,
-    /// The zones, in the runs that have any.
+    /// The zones. `None` in a run with one copy.
     pub copies: Option<CopyOptions>,
     /// What the runs about health have.
     pub health: Option<HealthOptions>,
@@ -137,8 +137,10 @@ impl Options {
     pub fn of(scenario: Scenario, seed: u64) -> Self {
         let drawn = Self::draw(scenario.random_seed(seed));
         match scenario {
-            Scenario::Default => drawn.with_voters().with_shards().with_journals(),
-            Scenario::Moving => drawn.with_moves().with_journals(),
+            Scenario::Default => drawn.with_quorum_clients().with_shards().with_two_copies(),
+            Scenario::Moving => drawn.with_moves().with_two_copies(),
+            Scenario::OneCopy => drawn.with_quorum_clients().with_shards().with_journals(),
+            Scenario::OneCopyMoving => drawn.with_moves().with_journals(),
             Scenario::Copies => drawn.with_copies(),
             Scenario::Health => drawn.with_health(),
             Scenario::Clicks => drawn.with_stories(),
@@ -213,8 +215,8 @@ impl Options {
         drawn
     }
 
-    /// Adds voters if the seed has them, with enough machines and with their durability.
-    fn with_voters(mut self) -> Self {
+    /// Adds `quorum` and `linearizable` clients if the seed has them, with enough machines for their voters.
+    fn with_quorum_clients(mut self) -> Self {
         let Some(quorum) = QuorumOptions::of(self.seed, self.machines) else { return self };
         // The machine that is isolated with one of three voters should be no voter: a replaced voter needs both others.
         let least = quorum.voters + usize::from(quorum.replaced_voters > 0);
@@ -227,7 +229,7 @@ impl Options {
         self
     }
 
-    /// Divides the posts between shards, if the seed has several and no voters.
+    /// Divides the posts between shards, if the seed has several and no clients of the voters.
     fn with_shards(mut self) -> Self {
         let mut rng = Rng::new(self.seed, "shards");
         if self.quorum.is_some() || !rng.chance(SHARDED) {
@@ -341,6 +343,16 @@ impl Options {
         self.quorum.as_ref().map_or(0, |quorum| quorum.voters.min(self.machines))
     }
 
+    /// How many of the first machines of each shard are on its list, in a run whose voters have only plain clients.
+    #[must_use]
+    pub fn listed_voters(&self) -> Option<usize> {
+        let usual = self
+            .copies
+            .filter(|_| self.quorum.is_none())
+            .map(|_| RECIPE_NODES.min(self.machines / self.shards));
+        self.electorates.map(|electorates| electorates.voters).or(usual)
+    }
+
     /// The number of users, including those for requests to voters.
     #[must_use]
     pub fn all_users(&self) -> usize {
@@ -373,6 +385,7 @@ impl Options {
         ("troubles", |run| run.troubles_handovers = false),
         ("last-move", |run| run.moves -= usize::from(run.moves > 1)),
         ("votes", |run| run.quorum = None),
+        ("copies", |run| run.copies = run.copies.filter(|_| run.health.is_none())),
         ("quorum-posts", |run| run.quorum.iter_mut().for_each(|quorum| quorum.quorum_level = 0.0)),
         ("local-writes", |run| run.quorum.iter_mut().for_each(|quorum| quorum.local = 0.0)),
         ("clears", |run| run.quorum.iter_mut().for_each(|quorum| quorum.clears = false)),

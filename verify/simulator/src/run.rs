@@ -156,7 +156,7 @@ pub fn shrink(spec: &RunSpec, failure: &Failure, runs_max: usize) -> (RunSpec, F
 pub struct Totals {
     /// The number of runs.
     pub runs: u64,
-    /// The sums of all statistics.
+    /// The sums of all statistics. The hash stands for the traces of all runs, in their order.
     pub stats: Stats,
     /// The longest time until all nodes had equal states.
     pub slowest: Duration,
@@ -207,7 +207,6 @@ impl Totals {
         sum.replaced += run.replaced;
         sum.images += run.images;
         sum.plain_clicks += run.plain_clicks;
-        sum.exempt_clicks += run.exempt_clicks;
         sum.abandoned_clicks += run.abandoned_clicks;
         sum.marked_lags += run.marked_lags;
         sum.answered_bundles += run.answered_bundles;
@@ -216,6 +215,7 @@ impl Totals {
         sum.changed_lists += run.changed_lists;
         sum.refused_lists += run.refused_lists;
         sum.lines += run.lines;
+        sum.hash = sum.hash.rotate_left(5).wrapping_add(run.hash);
     }
 }
 

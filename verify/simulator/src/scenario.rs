@@ -7,16 +7,20 @@ use clap::ValueEnum;
 /// What sort of cluster a run has. Every seed works with every scenario.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Scenario {
-    /// Nodes wait for no copies and no slots move. Some runs have voters or shards
+    /// Writes wait for voters, and no slots move. Some runs have shards, and some have `quorum` and `linearizable` clients
     #[default]
     Default,
-    /// An operator opens and closes shards
+    /// An operator opens and closes shards that have voters
     Moving,
-    /// Nodes wait for copies in other zones, and zones are destroyed
+    /// Like `default`, with one copy. Some nodes have no disk or don't sync, and only half of the runs have voters
+    OneCopy,
+    /// Like `moving`, with one copy and no voters
+    OneCopyMoving,
+    /// Writes wait for voters and for copies in other zones, and zones are destroyed
     Copies,
-    /// Nodes are half alive, and a script replaces a node whenever all are ready. Half of the runs wait for copies
+    /// Nodes are half alive, and a script replaces a node whenever all are ready. Some runs have one copy
     Health,
-    /// Users click without `seen` at three nodes with two copies and no voters, whose links are cut often
+    /// Users click without `seen` at three voters, whose links are cut often
     Clicks,
     /// A long split, or an operator's routine, tests when nodes mark their answers. Each run has one scene
     Marks,
@@ -33,14 +37,16 @@ impl Scenario {
     #[must_use]
     pub const fn random_seed(self, seed: u64) -> u64 {
         seed.wrapping_add(match self {
-            Self::Default => 0,
-            Self::Moving => 1_000_000_000,
+            Self::OneCopy => 0,
+            Self::OneCopyMoving => 1_000_000_000,
             Self::Copies => 2_000_000_000,
             Self::Health => 3_000_000_000,
             Self::Clicks => 4_000_000_000,
             Self::Marks => 5_000_000_000,
             Self::Joins => 6_000_000_000,
             Self::Voters => 7_000_000_000,
+            Self::Default => 8_000_000_000,
+            Self::Moving => 9_000_000_000,
         })
     }
 }

@@ -245,8 +245,6 @@ pub struct Stats {
     pub images: u64,
     /// Acknowledged steps in the stories of plain clicks.
     pub plain_clicks: u64,
-    /// Those of them that were beyond the promise, and so were not checked.
-    pub exempt_clicks: u64,
     /// Plain clicks that a proxy has given up on.
     pub abandoned_clicks: u64,
     /// Checks at which a node lacked a like that was due, and had the mark.

@@ -1,4 +1,4 @@
-//! The runs about plain clicks: three nodes with two copies and no voters, and links that are cut often.
+//! The runs about plain clicks: three voters, and links that are cut often.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The runs in which nodes wait for copies in other zones.
+//! The runs in which writes wait for voters, and for copies in other zones.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use likewise_journal::journal::Durability;
 use likewise_replica::cluster::copies::{CopySettings, Storage};
 use likewise_replica::limits::{Bounds, JOIN_TIMEOUT};
 
-use super::Options;
+use super::{Options, RECIPE_NODES};
 use crate::rng::Rng;
 
 /// The zones of a run. The machines of each shard belong to them in turn.
@@ -23,7 +23,31 @@ pub struct CopyOptions {
 }
 
 impl Options {
-    /// Gives the run zones. It then has one shard, voters, several shards, or moves.
+    /// Gives the run the defaults of a cluster: each shard has voters, each node syncs, and no two voters share a zone.
+    pub(super) fn with_two_copies(mut self) -> Self {
+        let mut rng = Rng::new(self.seed, "two copies");
+        let nodes = RECIPE_NODES.max(self.machines / self.shards);
+        // A run takes about as long as the square of its machines.
+        self.shards = self.shards.min(if rng.chance(0.2) { 3 } else { 2 });
+        self.first_shards = self.first_shards.min(self.shards);
+        self.machines = self.shards * nodes;
+        self.durability = vec![Some(Durability::Always); self.machines];
+        if let Some(quorum) = &mut self.quorum {
+            quorum.durability.fill(Some(Durability::Always));
+            // Plain writes wait for a majority too, so they belong into the histories.
+            quorum.local = *rng.choose(&[0.0, 0.1, 0.3]);
+        }
+        self.fault_phase = self.fault_phase.max(JOIN_TIMEOUT + Duration::from_secs(4));
+        self.copies = Some(CopyOptions {
+            min_copies: 2,
+            zones: nodes,
+            first_doomed: rng.below(nodes),
+            only_fails_disk: false,
+        });
+        self
+    }
+
+    /// Gives the run zones. It then has one shard, clients of the voters, several shards, or moves.
     pub(super) fn with_copies(mut self) -> Self {
         let mut rng = Rng::new(self.seed, "copies");
         let shape = rng.below(8);
@@ -32,7 +56,7 @@ impl Options {
         // A new cluster takes no writes until its nodes have stopped waiting for others.
         self.fault_phase = self.fault_phase.min(Duration::from_secs(12)) + JOIN_TIMEOUT;
         if shape < 2 {
-            self = self.with_voters();
+            self = self.with_quorum_clients();
         } else if shape >= 4 {
             if shape >= 5 {
                 self = self.with_moves();

@@ -18,11 +18,11 @@ pub struct HealthOptions {
 }
 
 impl Options {
-    /// Makes this a run about health. Most such runs have three nodes with two copies.
+    /// Makes this a run about health. Most such runs have three voters.
     pub(super) fn with_health(mut self) -> Self {
         let mut rng = Rng::new(self.seed, "health");
         let (millis, seconds) = (Duration::from_millis, Duration::from_secs);
-        let has_copies = rng.chance(0.5);
+        let has_copies = rng.chance(0.75);
         let shape = rng.below(20);
         self.shards = if shape < 2 { 2 } else { 1 };
         self.moves = usize::from(shape == 0);

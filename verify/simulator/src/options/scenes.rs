@@ -127,11 +127,9 @@ impl Options {
             scene == Scene::ReturnCutOff || Scene::OF_JOINS.contains(&scene) || rng.chance(0.5);
         let expect_nodes = if expects_nodes { nodes.min(RECIPE_NODES) } else { 1 };
         options.health = Some(HealthOptions { expect_nodes, replaces_after: None });
-        let removes_machines = matches!(
-            scene,
-            Scene::FailedJoins | Scene::Scaling | Scene::OpenAndClose | Scene::JoinAfterMove
-        );
-        let has_copies = nodes == RECIPE_NODES && !removes_machines && rng.chance(0.3);
+        // These scenes need a node that never joins, or remove the first nodes for good. Voters allow neither.
+        let needs_one_copy = matches!(scene, Scene::FailedJoins | Scene::Scaling);
+        let has_copies = nodes >= RECIPE_NODES && !needs_one_copy && rng.chance(0.75);
         options.copies = has_copies.then_some(CopyOptions {
             min_copies: 2,
             zones: RECIPE_NODES,

@@ -92,7 +92,7 @@ impl World {
         let lists = Vec::from_iter(self.machines.iter().filter_map(list_of));
         let is_majority =
             |list: &Voters| lists.iter().filter(|it| *it == list).count() >= list.majority();
-        if self.options.electorates.is_some() && !lists.iter().any(is_majority) {
+        if !lists.iter().any(is_majority) {
             let detail = format!("{} voters have met {like:?} at {version}", lists.len());
             self.fail("a majority has met each acknowledged click", detail);
         }

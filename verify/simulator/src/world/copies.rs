@@ -73,8 +73,8 @@ impl Clicks {
 impl World {
     /// Whether a fault leaves the promise in force, and leaves each shard enough zones to take writes again.
     pub(super) fn copies_tolerate(&self, fault: &Fault) -> bool {
-        let without_voters = self.options.copies.filter(|_| self.options.electorates.is_none());
-        let Some(copies) = without_voters else { return true };
+        let with_doomed_zones = self.options.copies.filter(|_| self.options.electorates.is_none());
+        let Some(copies) = with_doomed_zones else { return true };
         match *fault {
             Fault::DiskLoss { machine, .. } | Fault::Rollback { machine, .. } => {
                 self.options.is_doomed(machine)

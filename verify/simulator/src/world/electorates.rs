@@ -26,7 +26,7 @@ const DOWN: Duration = Duration::from_millis(30);
 /// What a machine has to do with votes.
 #[derive(Default)]
 pub(crate) struct Ballot {
-    /// The list in its settings. Only the runs about a cluster of any size have one here.
+    /// The list in its settings. A run with clients of the voters has its list in the tracker instead.
     pub(super) list: Option<Voters>,
     /// The lists that its data folder has noted.
     noted: Option<NotedLists>,
@@ -40,7 +40,7 @@ impl Ballot {
     /// The ballot of a new machine.
     pub(super) fn first(options: &Options, machine: usize) -> Self {
         let of_shard = (machine % options.shards..).step_by(options.shards);
-        let list = options.electorates.map(|it| list_of(of_shard.take(it.voters)));
+        let list = options.listed_voters().map(|voters| list_of(of_shard.take(voters)));
         Self { list, ..Self::default() }
     }
 
@@ -159,7 +159,8 @@ impl World {
         machines.iter().for_each(|&machine| self.give_list(machine, list.clone()));
     }
 
-    /// Whether a fault leaves the promise in force: no voter goes for good, and no majority lacks its data at one time.
+    /// Whether a fault leaves the promise in force: no voter goes for good or gets an old copy of its disk, and no
+    /// majority lacks its data at one time.
     pub(super) fn electorates_tolerate(&self, fault: &Fault) -> bool {
         let list_at = |machine: usize| self.machines[machine].ballot.list.as_ref();
         match *fault {
@@ -169,7 +170,9 @@ impl World {
                 let lost = self.running().filter(|&other| is_on(list, other) && is_lost(other));
                 !is_on(list, machine) || lost.count() < list.majority()
             }),
-            Fault::Remove { machine } | Fault::Destroy { machine } => {
+            Fault::Remove { machine }
+            | Fault::Destroy { machine }
+            | Fault::Rollback { machine, .. } => {
                 list_at(machine).is_none_or(|list| !is_on(list, machine))
             }
             _ => true,

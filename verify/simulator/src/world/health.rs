@@ -193,7 +193,10 @@ impl World {
         let health = report(machine).expect("the node runs").health;
         // A new node finds its peers by gossip. If it gets its slots by a move, it also depends on the other shards.
         let finds_peers = !self.network.blocks_any_datagram() && self.moves.is_none();
+        // An empty voter copies only from voters that have saved its new identity, and of three voters it needs both others.
+        let can_claim = self.options.copies.is_none() || shard.iter().all(has_disk);
         let can_join = has_disk(&machine)
+            && can_claim
             && has_memory(&machine)
             && (shard.iter().any(is_fit) || are_new || are_peers_stalled)
             && finds_peers

@@ -233,7 +233,6 @@ impl World {
         if !unasked.is_empty() {
             self.fail("only an operator moves slots", format!("n{machine} takes {unasked:?}"));
         }
-        self.review_open_steps();
     }
 
     /// Records an acknowledged change. Runs with small outboxes are skipped: after an overflow, repair has no deadline.

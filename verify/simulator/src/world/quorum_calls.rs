@@ -142,17 +142,19 @@ impl World {
         let duplicates = if self.is_recovering { 0.0 } else { self.options.duplicates };
         let is_raise = matches!(call, Call::Raise { .. }) && !is_clear;
         let copies = if is_raise && clients.rng(caller).chance(duplicates) { 2 } else { 1 };
-        if is_local || copies > 1 {
+        // With one copy, the answer to a local write promises a stronger read nothing.
+        let is_awaited = !is_local || self.options.copies.is_some();
+        if !is_awaited || copies > 1 {
             // The outcome of one copy doesn't tell that of the other.
             let _ = clients.handle_outcome(call_id, Outcome::Unknown, self.now);
-            clients.calls[call_id].is_open = !is_local;
+            clients.calls[call_id].is_open = is_awaited;
         }
         for _ in 0..copies {
             let machine = self.some_machine(caller);
             let wait = self.network.one_way();
             self.after(wait, Event::QuorumCall(Step::Deliver { attempt, machine }));
         }
-        if is_local {
+        if !is_awaited {
             return self.pause_caller(caller, session);
         }
         let outcome = Outcome::Unknown;
@@ -256,7 +258,11 @@ impl World {
         let asked = self.call_of(attempt);
         let reply = match asked.call {
             Call::Raise { to, .. } if asked.is_local && length.value() >= to => {
-                return self.local_write_answered(machine, attempt, length.value());
+                self.local_write_answered(machine, attempt, length.value());
+                if self.options.copies.is_none() {
+                    return;
+                }
+                Reply::Done
             }
             Call::Raise { to, .. } if length.value() == to => Reply::Done,
             // A clear has made the target void, and the answer has the present version.

@@ -7,8 +7,6 @@
 //! A request with an unknown outcome ends its story, because the request may still take effect. There is one exception,
 //! which is what a proxy does: it repeats a click that a node has taken and not confirmed. The story then goes on, and the
 //! first attempt must not undo a later click.
-//!
-//! [`World::is_beyond_the_promise`] has the limits of the promise.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -25,7 +23,7 @@ use likewise_state::state::State;
 use super::copies::names;
 use super::{Event, World};
 use crate::model::RETURNING_POSTS;
-use crate::options::{Options, RECIPE_NODES};
+use crate::options::Options;
 use crate::rng::Rng;
 
 mod proxy;
@@ -76,7 +74,6 @@ struct OpenStep {
     endings: Vec<Ending>,
     /// Whether the node has written the step itself, and has not forwarded it.
     is_local: bool,
-    is_beyond_the_promise: bool,
     proxy: Proxy,
 }
 
@@ -141,7 +138,7 @@ impl Post {
                 None
             }
         };
-        if let Some(wish) = wish.filter(|_| !open.is_beyond_the_promise) {
+        if let Some(wish) = wish {
             self.wishes.insert(self.story, wish);
         }
     }
@@ -186,7 +183,6 @@ impl World {
         let epoch = host.epoch;
         let node = host.node.as_ref().expect("the node is ready");
         let is_local = node.replica.directory().has(self.slot_of_story(number));
-        let is_beyond_the_promise = self.is_beyond_the_promise(number);
         let Stories { rng, posts, .. } = self.stories();
         let post = &mut posts[number];
         if post.to_repeat.is_none() && post.story.user + 1 < STORIES_MAX && rng.chance(0.05) {
@@ -213,16 +209,7 @@ impl World {
             self.write(machine, request, proxy.send(writes));
         }
         let endings = Vec::new();
-        let open = OpenStep {
-            step,
-            machine,
-            epoch,
-            requests,
-            endings,
-            is_local,
-            is_beyond_the_promise,
-            proxy,
-        };
+        let open = OpenStep { step, machine, epoch, requests, endings, is_local, proxy };
         self.stories().posts[number].open = Some(open);
     }
 
@@ -295,40 +282,13 @@ impl World {
     }
 
     fn end_step(&mut self, number: usize) {
-        let is_beyond_the_promise = self.is_beyond_the_promise(number);
         let post = &mut self.stories().posts[number];
-        let mut open = post.open.take().expect("the post has a step");
-        open.is_beyond_the_promise |= is_beyond_the_promise;
+        let open = post.open.take().expect("the post has a step");
         post.end(&open);
         if open.endings.iter().all(|&ending| ending == Ending::Acknowledged) {
             self.stats.plain_clicks += 1;
-            self.stats.exempt_clicks += u64::from(open.is_beyond_the_promise);
         }
         self.check_synced_wish(number);
-    }
-
-    /// A machine serves other slots than before, which may take the open steps beyond the promise.
-    pub(super) fn review_open_steps(&mut self) {
-        for post in 0..self.stories.as_ref().map_or(0, |stories| stories.posts.len()) {
-            let is_beyond_the_promise = self.is_beyond_the_promise(post);
-            if let Some(open) = &mut self.stories().posts[post].open {
-                open.is_beyond_the_promise |= is_beyond_the_promise;
-            }
-        }
-    }
-
-    /// Whether a click on a post is beyond the promise at present. The promise has these limits only without voters.
-    fn is_beyond_the_promise(&self, post: usize) -> bool {
-        if self.options.electorates.is_some() {
-            return false;
-        }
-        let slot = self.slot_of_story(post);
-        let serving = self.machines.iter().filter(|host| host.serving.contains(slot));
-        let shards: BTreeSet<_> = serving.map(|host| &host.own.shard).collect();
-        let nodes = || self.machines.iter().filter(|host| shards.contains(&host.own.shard));
-        let is_moving = shards.len() > 1;
-        let has_more_nodes = nodes().count() > RECIPE_NODES;
-        is_moving || has_more_nodes
     }
 
     fn slot_of_story(&self, post: usize) -> usize {

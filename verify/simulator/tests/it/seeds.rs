@@ -7,7 +7,7 @@ use std::time::Duration;
 use likewise_sim::options::{Options, Scene};
 use likewise_sim::run::Totals;
 use likewise_sim::scenario::Scenario::{
-    self, Clicks, Copies, Default, Health, Joins, Marks, Moving, Voters,
+    self, Clicks, Copies, Default, Health, Joins, Marks, Moving, OneCopy, OneCopyMoving, Voters,
 };
 use likewise_sim::schedule::{Fault, Kind, Planned};
 use likewise_sim::world::World;
@@ -27,50 +27,70 @@ const FOUND: &[(Scenario, u64, &str)] = &[
     (Health, 1_798_583_635, "the check took a peer for silent that had just opened a new link"),
     (Health, 1_799_302_340, "a node took other changes for the entries that repair had announced"),
     (Copies, 1_799_604_006, "a consumer of an empty node missed the image that the node then got"),
-    (Moving, 1_799_302_186, "the check did not let other shards leave a node that was unsure"),
-    (Default, 23_317, "the simulated consumer rested through the last check"),
-    (Default, 13, "a repair that overflowed the outbox restarted in an endless loop"),
-    (Default, 33, "the same"),
-    (Default, 95, "a repair larger than the outbox sent the same entries repeatedly"),
-    (Default, 114, "the same"),
-    (Default, 163, "a node with a new incarnation did not notice that its only peer was down"),
-    (Default, 234, "a node whose donor was destroyed kept waiting after `forget`"),
-    (Health, 9_301_886, "a new node remembered its predecessor as an older member"),
-    (Default, 539, "frames of closed links kept waiting for the disk"),
-    (Default, 869, "an identity of an earlier process deactivated the next one"),
-    (Default, 964, "two nodes with new incarnations marked each other down repeatedly"),
-    (Default, 12_131, "two leaving nodes replied to each other's packets in an endless loop"),
     (
-        Default,
+        OneCopyMoving,
+        1_799_302_186,
+        "the check did not let other shards leave a node that was unsure",
+    ),
+    (OneCopy, 23_317, "the simulated consumer rested through the last check"),
+    (OneCopy, 13, "a repair that overflowed the outbox restarted in an endless loop"),
+    (OneCopy, 33, "the same"),
+    (OneCopy, 95, "a repair larger than the outbox sent the same entries repeatedly"),
+    (OneCopy, 114, "the same"),
+    (OneCopy, 163, "a node with a new incarnation did not notice that its only peer was down"),
+    (OneCopy, 234, "a node whose donor was destroyed kept waiting after `forget`"),
+    (Health, 9_301_886, "a new node remembered its predecessor as an older member"),
+    (OneCopy, 539, "frames of closed links kept waiting for the disk"),
+    (OneCopy, 869, "an identity of an earlier process deactivated the next one"),
+    (OneCopy, 964, "two nodes with new incarnations marked each other down repeatedly"),
+    (OneCopy, 12_131, "two leaving nodes replied to each other's packets in an endless loop"),
+    (
+        OneCopy,
         326_438,
         "one round that missed a slot counted as proof that a peer has no missing entries",
     ),
-    (Default, 625_954, "a node left its data to a peer whose disk had failed"),
-    (Default, 703_483, "readers had to be answered while streams still retransmitted lost bytes"),
+    (OneCopy, 625_954, "a node left its data to a peer whose disk had failed"),
+    (OneCopy, 703_483, "readers had to be answered while streams still retransmitted lost bytes"),
     (
-        Default,
+        OneCopy,
         91_306_889,
         "each round of repair queued the entries again that waited for a slow link",
     ),
     (
-        Default,
+        OneCopy,
         93_075_349,
         "an old erasure was not repeated once no other floor could be its reopening",
     ),
-    (Moving, 1581, "a node asked one of its own shard, and then began to serve the slot itself"),
     (
-        Moving,
+        OneCopyMoving,
+        1581,
+        "a node asked one of its own shard, and then began to serve the slot itself",
+    ),
+    (
+        OneCopyMoving,
         9040,
         "a node asked another one while the first could still do a write, having got the slot back",
     ),
-    (Moving, 2314, "the simulator expected an answer while the link to the new owner was silent"),
     (
-        Moving,
+        OneCopyMoving,
+        2314,
+        "the simulator expected an answer while the link to the new owner was silent",
+    ),
+    (
+        OneCopyMoving,
         10_033,
         "the simulator expected likes at a node that had been sent its slots before them",
     ),
-    (Moving, 27_676, "a node read its own copy of a slot that was handed over to a third shard"),
-    (Moving, 16_208, "the simulator expected a like at a lagging peer after its slot was dropped"),
+    (
+        OneCopyMoving,
+        27_676,
+        "a node read its own copy of a slot that was handed over to a third shard",
+    ),
+    (
+        OneCopyMoving,
+        16_208,
+        "the simulator expected a like at a lagging peer after its slot was dropped",
+    ),
     (Copies, 658, "the simulator expected new likes in a slot that a full disk had saved late"),
     (Marks, 914, "five new nodes repaired each other for ever, and never the old nodes"),
     (Clicks, 794, "a new node was ready without the likes in a slot that its peer awaited again"),
@@ -95,11 +115,15 @@ fn totals_of(scenario: Scenario, seeds: Range<u64>) -> Totals {
 #[test]
 fn the_scenario_decides_what_a_run_has_however_large_its_seed_is() {
     for seed in [1, 1_500_000_000, 1_798_564_000_000_000, u64::MAX] {
-        let features = [Default, Moving, Copies].map(|scenario| {
+        let features = [OneCopy, OneCopyMoving, Default, Moving].map(|scenario| {
             let options = Options::of(scenario, seed);
             (options.moves > 0, options.copies.is_some())
         });
-        assert!(matches!(features, [(false, false), (true, false), (_, true)]), "seed {seed}");
+        assert_eq!(
+            features,
+            [(false, false), (true, false), (false, true), (true, true)],
+            "{seed}"
+        );
     }
 }
 
@@ -132,16 +156,15 @@ fn runs_with_zones_pass_and_lose_disks() {
 }
 
 #[test]
-fn runs_with_plain_clicks_pass_and_check_most_clicks() {
+fn runs_with_plain_clicks_pass_and_check_many_clicks() {
     let Totals { runs, stats, .. } = totals_of(Clicks, 0..RUNS / 4);
     assert!(stats.plain_clicks > 50 * runs && stats.abandoned_clicks > runs, "{stats:?}");
-    assert!(stats.exempt_clicks < stats.plain_clicks / 5, "{stats:?}");
 }
 
 #[test]
 fn runs_of_any_size_pass_and_check_every_click() {
     let Totals { runs, stats, .. } = totals_of(Voters, 1..21);
-    assert!(stats.plain_clicks > 50 * runs && stats.exempt_clicks == 0, "{stats:?}");
+    assert!(stats.plain_clicks > 50 * runs, "{stats:?}");
     assert!(stats.refused_lists > 0 && stats.refused_lists < stats.changed_lists, "{stats:?}");
     for kind in [Kind::Add, Kind::Remove, Kind::Destroy, Kind::DiskLoss] {
         assert!(stats.faults_by_kind[kind as usize] > 0, "no {kind:?}");
