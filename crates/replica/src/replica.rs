@@ -111,7 +111,9 @@ impl Replica {
             // A write set is read from the state right after its writes. No other thread may write in between.
             self.replication.commit.shared = None;
         }
-        self.replication.peers.set_copy_settings(settings, self.replication.runtime.now);
+        let Replication { peers, health, runtime, .. } = &mut self.replication;
+        peers.copy_settings = settings;
+        health.update_copy_status(peers, runtime.now);
         self
     }
 
@@ -150,10 +152,10 @@ impl Replica {
     /// Decides how the node starts. Call this last. Without it, the replica waits for one peer to catch up with.
     #[must_use]
     pub fn with_start(mut self, start: Start) -> Self {
-        self.replication.peers.readiness.begin(start);
+        self.replication.health.begin(start);
         if start.is_alone() {
-            self.replication.peers.end_first_catch_up();
-            self.replication.set_members(BTreeSet::new());
+            self.replication.health.end_first_catch_up(&mut self.replication.peers);
+            self.replication.peers.set_members(BTreeSet::new());
         }
         self.advance_moving();
         self.review_health();
@@ -210,12 +212,15 @@ impl Replica {
             Input::Received { link, message } => self.received(link, &message),
             Input::LinkClosed { link } => self.link_closed(link),
             Input::Tick => {}
-            Input::Alone => self.replication.peers.end_first_catch_up(),
+            Input::Alone => self.replication.health.end_first_catch_up(&mut self.replication.peers),
             Input::CountedMembers(members) => {
-                self.replication.peers.set_counted_members(members, now)
+                self.replication.health.set_counted_members(members, now)
             }
-            Input::Members(members) => self.replication.set_members(members),
-            Input::Memory(memory) => self.replication.peers.readiness.set_memory(memory),
+            Input::Members(members) => self.replication.peers.set_members(members),
+            Input::Memory(memory) => {
+                self.replication.runtime.memory = memory;
+                self.replication.health.review_soon();
+            }
             Input::JournalStalled => self.replication.journal_stopped(JournalState::Stalled),
             Input::JournalFailed => self.replication.journal_stopped(JournalState::Failed),
         }
@@ -264,7 +269,7 @@ impl Replica {
             return Some(output);
         }
         // 7. The turn is over. Request threads learn how much waits for the disk, so that they respect the limits.
-        self.replication.commit.publish_pending(self.replication.peers.readiness.memory());
+        self.replication.commit.publish_pending(self.replication.runtime.memory);
         None
     }
 
@@ -289,16 +294,16 @@ impl Replica {
     /// Decides anew whether this node is current and whom it asks, if anything may have changed.
     #[inline]
     fn review_health(&mut self) {
-        if !self.replication.peers.is_review_due(self.replication.runtime.now) {
+        if self.next_review().is_none_or(|at| self.replication.now() < at) {
             return;
         }
         self.replication.review();
         if let Some(forwarding) = self.role.forwarding_mut() {
-            let Replication { peers, runtime, .. } = &self.replication;
+            let Replication { health, runtime, .. } = &self.replication;
             forwarding
                 .asking
                 .routes
-                .review(|node| peers.contacts.is_current(node, runtime.now), runtime.now);
+                .review(|node| health.contacts.is_current(node, runtime.now), runtime.now);
         }
     }
 
@@ -338,7 +343,9 @@ impl Replica {
             forwarding.asking.routes.opened(link, &peer, self.replication.now());
         }
         // The replication goes before the quorum and moving, because they look the link up there.
-        self.replication.peers.opened(link, peer, direction, &mut self.replication.runtime);
+        let Replication { peers, health, runtime, .. } = &mut self.replication;
+        peers.opened(link, peer, direction, runtime);
+        health.link_opened(link, peers, runtime);
         self.with_quorum(|quorum, replication| quorum.send_identities(link, replication));
         self.with_moving(|moving, replication| moving.link_opened(link, replication));
     }
@@ -355,7 +362,7 @@ impl Replica {
 
     /// This node is about to leave. It gives its peers what they lack, and takes no more questions.
     fn leave(&mut self) {
-        self.replication.peers.compare_with_all(self.replication.runtime.now);
+        self.replication.peers.compare_with_all(&self.replication.runtime);
         if let Some(forwarding) = self.role.forwarding_mut() {
             forwarding.serving.is_leaving = true;
         }
@@ -384,16 +391,10 @@ impl Replica {
                 });
             }
             Ok(message) if message.is_repair() => {
-                let Replication { repair, peers, runtime, .. } = &mut self.replication;
-                return repair.received(link, message, peers, runtime);
+                let Replication { repair, health, peers, runtime, .. } = &mut self.replication;
+                return repair.received(link, message, health, peers, runtime);
             }
-            Ok(message) => {
-                return self.replication.peers.received(
-                    link,
-                    message,
-                    &mut self.replication.runtime,
-                );
-            }
+            Ok(message) => return self.replication.received(link, message),
             Err(error) => {
                 return self.replication.runtime.close(link, format!("invalid message: {error}"));
             }
@@ -444,7 +445,7 @@ impl Replica {
                     self.replication.answer(origin, Answer::written(outcomes));
                 }
                 Waiter::Copies => {}
-                Waiter::Join => self.replication.peers.readiness.join_saved(self.replication.now()),
+                Waiter::Join => self.replication.health.join_saved(self.replication.now()),
                 Waiter::Peer(link, frame) => {
                     self.replication.peers.acknowledge(link, frame, &mut self.replication.runtime)
                 }

@@ -32,11 +32,12 @@
 //! When the disk is too slow, this node first slows its peers down: it acknowledges frames late, and a peer sends only
 //! a few before it waits for acknowledgements. Clients are turned away only when that is not enough.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_state::delta::Delta;
+use likewise_state::digest::Digest;
 use likewise_state::entry::Entry;
 use likewise_state::mistake;
 use likewise_state::state::State;
@@ -48,6 +49,7 @@ use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{Bounds, ERASED_ID_TIME, PAUSE_BETWEEN_INPUTS, REDO_TIME};
 use crate::output::{BatchId, Output};
 use crate::replication::group_commit::{GroupCommit, JournalState, Waiter};
+use crate::replication::health::HealthMonitor;
 use crate::replication::outbox::Source;
 use crate::replication::peers::Peers;
 use crate::replication::pending_copies::PendingCopies;
@@ -90,6 +92,7 @@ pub(crate) struct Replication {
     pub(crate) runtime: Runtime,
     pub(crate) commit: GroupCommit,
     pub(crate) peers: Peers,
+    pub(crate) health: HealthMonitor,
     pub(crate) pending_copies: PendingCopies,
     /// How many requests have waited for copies.
     first_runs: u64,
@@ -121,8 +124,10 @@ impl Replication {
     ) -> Self {
         let shared = SharedBatch::new(state.clone(), bounds, directory);
         let runtime = Runtime::new(me, state.clone(), bounds);
+        let came_with_data = state.root_digest() != Digest::default();
         Self {
-            peers: Peers::new(&runtime),
+            peers: Peers::new(came_with_data, &runtime),
+            health: HealthMonitor::new(came_with_data),
             runtime,
             pending_copies: PendingCopies::default(),
             first_runs: 0,
@@ -182,18 +187,13 @@ impl Replication {
     /// Decides anew whether the likes of this node are current.
     pub(crate) fn review(&mut self) {
         self.pending_copies.trim_slots();
-        self.peers.review(&mut self.runtime);
-        if self.peers.readiness.stage.begin_saving() {
-            mistake!("a new node is ready before its copy is on disk" => return self.peers.readiness.join_saved(self.runtime.now));
+        self.health.review(&mut self.peers, &mut self.runtime);
+        if self.health.stage.begin_saving() {
+            mistake!("a new node is ready before its copy is on disk" => return self.health.join_saved(self.runtime.now));
             // Once the new node is ready, an operator may destroy the peers that it has copied from. The copied entries are
             // in the next batch or in earlier ones, so the node waits for that batch.
             self.commit.wait(Waiter::Join);
         }
-    }
-
-    /// The membership has reported the other members.
-    pub(crate) fn set_members(&mut self, members: BTreeSet<NodeId>) {
-        self.peers.set_members(members);
     }
 
     /// Adds the change of a client to the next batch, and to the outboxes of the peers. `at` refers to the entry in the
@@ -227,7 +227,8 @@ impl Replication {
     /// stalled, the writes become durable when the journal goes on. Until then, or after a failure until the restart, a
     /// repeated request gets the same error. Peers get no acknowledgements, so each stops sending when its window is full.
     pub(crate) fn journal_stopped(&mut self, journal: JournalState) {
-        self.peers.readiness.set_writable(false);
+        self.runtime.is_writable = false;
+        self.health.review_soon();
         for origin in self.commit.stop(journal) {
             self.answer(origin, Answer::Write(Err(RequestError::ReadOnly(None))));
         }
@@ -237,14 +238,17 @@ impl Replication {
     pub(crate) fn journal_resumed(&mut self) {
         if self.commit.resume() {
             mistake!("no repair after a stall" => return);
-            self.peers.readiness.set_writable(true);
+            self.runtime.is_writable = true;
+            self.health.review_soon();
         }
     }
 
     pub(crate) fn link_closed(&mut self, link: LinkId) {
         self.frames.retain(|&(of, _)| of != link);
         self.commit.link_closed(link);
-        self.peers.closed(link, self.runtime.now);
+        if let Some(node) = self.peers.closed(link, self.runtime.now) {
+            self.health.link_closed(link, node, &mut self.peers, self.runtime.now);
+        }
         self.repair.link_closed(link);
     }
 
@@ -257,11 +261,13 @@ impl Replication {
         self.runtime.outputs.pop_front().or_else(|| {
             // Write sets go first, because clients wait for them.
             if self.pending_copies.len() > 0 {
-                self.peers.send_write_sets(&self.pending_copies, &mut self.runtime);
+                let now = self.now();
+                let is_fit = |node| self.health.contacts.takes_part(node, now);
+                self.peers.send_write_sets(&self.pending_copies, is_fit, &mut self.runtime);
             }
-            self.peers.tell_gaps(&mut self.runtime);
-            self.peers.receivers.advance(self.peers.readiness.memory(), &mut self.runtime);
-            self.repair.advance(&mut self.peers, &mut self.runtime);
+            self.health.tell_gaps(&mut self.peers, &mut self.runtime);
+            self.peers.receivers.advance(self.runtime.memory, &mut self.runtime);
+            self.repair.advance(&mut self.health, &mut self.peers, &mut self.runtime);
             self.runtime.outputs.pop_front()
         })
     }
@@ -270,15 +276,19 @@ impl Replication {
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
         let frame = self.next_merge_at();
         let pause = self.pauses.next_deadline();
-        let repair = self.repair.next_deadline(&self.peers, self.runtime.now);
+        let repair = self.repair.next_deadline(&self.peers, &self.runtime);
         let sweep = self.sweeping.next_deadline(&self.state);
         let copies = self.pending_copies.first().map(|first| {
-            let send_at = self.peers.next_write_sets_at(&self.pending_copies, self.runtime.now);
+            let is_fit = |node| self.health.contacts.takes_part(node, self.now());
+            let send_at = self.peers.next_write_sets_at(&self.pending_copies, is_fit);
             send_at.map_or(first.deadline, |at| at.min(first.deadline))
         });
-        let peers = self.peers.next_deadline();
+        let review = self.health.next_review(&self.peers);
+        let receivers = &self.peers.receivers;
+        let outboxes = (!receivers.by_node.is_empty()).then_some(receivers.frames_due);
         let disk = self.commit.next_deadline();
-        let timers = [peers, disk, repair, pause, frame, sweep, copies, self.forget_ids_at];
+        let timers =
+            [review, outboxes, disk, repair, pause, frame, sweep, copies, self.forget_ids_at];
         timers.into_iter().flatten().min()
     }
 

@@ -30,7 +30,7 @@ use crate::limits::PEERS_MAX;
 pub const STALLED: &str = "its disk hangs, has failed or is full, or its memory is full";
 
 /// The state of a node's likes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Health {
     /// The node began empty, knows that it has peers, and has not copied their likes yet. It would report counts of
     /// zero for posts that have likes.
@@ -39,6 +39,7 @@ pub enum Health {
     /// without a timeout.
     Joining,
     /// The node has not caught up with a peer since its start, and is still looking for one.
+    #[default]
     Starting,
     /// The node is stalled, which means that its disk or its memory takes no more changes, and a peer has other likes.
     ///

@@ -47,7 +47,7 @@ impl Quorum {
             remote.knows == identity
                 && known.of(remote.number) == remote.identity
                 && peers.is_sending_on(link)
-                && (peers.has_little_to_copy(link) || !remote.is_active)
+                && (replication.health.has_little_to_copy(link, peers) || !remote.is_active)
         });
         let links: BTreeMap<usize, LinkId> =
             able.clone().map(|(&link, remote)| (remote.number, link)).collect();

@@ -173,11 +173,11 @@ impl Quorum {
         if local.is_settled(&self.known) {
             return;
         }
-        let peers = &replication.peers;
+        let Replication { health, peers, .. } = &*replication;
         let sources = Sources {
             majority,
-            without_list: peers.copied_voters_without_list(),
-            may_found: peers.founding_wait().is_none(),
+            without_list: health.copied_voters_without_list(peers),
+            may_found: health.founding_wait(peers).is_none(),
         };
         if local.advance(&mut self.known, &sources, replication.now()) {
             self.drop_outdated_replies();

@@ -192,7 +192,7 @@ impl Quorum {
             return self.finish(request, Err(RequestError::Refused(deleted.into())), replication);
         }
         let held = replication.state.value(like);
-        let memory = replication.peers.readiness.memory();
+        let memory = replication.runtime.memory;
         if !memory.has_reserve() || is_change && memory.admit(held, length.into()).is_err() {
             return self.finish(request, Err(Refusal::MemoryFull.into()), replication);
         }

@@ -23,7 +23,7 @@ impl Replica {
     /// Whether the likes of this node are current. O(1).
     #[must_use]
     pub const fn health(&self) -> Health {
-        self.replication.peers.readiness.health()
+        self.replication.health.verdict
     }
 
     /// The same with details. O(1).
@@ -31,13 +31,13 @@ impl Replica {
     pub fn health_report(&self) -> HealthReport {
         let routes = self.role.forwarding().map(|forwarding| &forwarding.asking.routes);
         let asks_doubtful_node = routes.is_some_and(|routes| routes.asks_doubtful_node);
-        self.replication.peers.health_report(asks_doubtful_node)
+        self.replication.health.health_report(asks_doubtful_node, &self.replication.runtime)
     }
 
     /// When the replica reviews its health next. `None` if it has no peers, so that its health does not depend on time.
     #[must_use]
     pub fn next_review(&self) -> Option<Duration> {
-        self.replication.peers.next_review()
+        self.replication.health.next_review(&self.replication.peers)
     }
 
     /// Whether this replica has caught up since its start: see [`Health::has_caught_up`].
@@ -49,7 +49,7 @@ impl Replica {
     /// Whether this node reaches enough zones to take writes. O(1).
     #[must_use]
     pub const fn copy_status(&self) -> CopyStatus {
-        self.replication.peers.copy_status
+        self.replication.health.copy_status
     }
 
     /// Whether all peers have acknowledged everything.
@@ -64,13 +64,17 @@ impl Replica {
     /// Whether a peer is bootstrapped, as far as it has said: see [`PeerStatus::bootstrapped`].
     #[must_use]
     pub fn is_bootstrapped(&self, peer: NodeId) -> Option<bool> {
-        self.replication.peers.can_catch_up_with(peer, self.replication.runtime.now)
+        self.replication.health.can_catch_up_with(
+            peer,
+            &self.replication.peers,
+            self.replication.now(),
+        )
     }
 
     /// The peers that there is a link with. O(slots).
     #[must_use]
     pub fn peers(&self) -> Vec<PeerStatus> {
-        self.replication.peers.statuses(&self.replication.runtime)
+        self.replication.health.statuses(&self.replication.peers, &self.replication.runtime)
     }
 
     /// About how many changes each peer is missing, also those that there is no link with. Peers of which that is unknown
@@ -83,7 +87,7 @@ impl Replica {
     /// The changes that clients have made here, and whether other nodes have them. O(links).
     #[must_use]
     pub fn own_changes(&self) -> OwnChanges {
-        self.replication.peers.own_changes()
+        self.replication.peers.own_changes(self.replication.health.contacts.members.has_peer)
     }
 
     /// Voters and their requests as this node sees them, if there are voters. O(voters).

@@ -13,8 +13,6 @@
 //! | `write_sets` | which peers confirm writes before clients are answered |
 //! | [`votes`] | which of these peers count as voters |
 //! | `status` | what operators see |
-//!
-//! [`health`](super::health) has the methods of [`Peers`] that find out whether this node is current.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -24,18 +22,13 @@ use likewise_state::digest::Digest;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
-use crate::cluster::copies::{CopySettings, CopyStatus};
+use crate::cluster::copies::CopySettings;
 use crate::cluster::health::CatchUp;
 use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
 use crate::cluster::shard::Shard;
 use crate::limits::{PEERS_MAX, TRANSFER_OVER_AFTER};
 use crate::message::Message;
 use crate::output::Output;
-use crate::replication::health::catching_up::Pass;
-use crate::replication::health::catching_up::Rounds;
-use crate::replication::health::contacts::Contacts;
-use crate::replication::health::pull::OpenPull;
-use crate::replication::health::review::Readiness;
 use crate::replication::runtime::Runtime;
 use crate::request::trace::TraceContext;
 
@@ -56,20 +49,11 @@ pub(crate) struct Peers {
     /// The shard of this node.
     shard: Shard,
     pub(crate) copy_settings: CopySettings,
-    pub(crate) copy_status: CopyStatus,
     pub(crate) votes: Votes,
     pub(crate) links: BTreeMap<LinkId, Link>,
     pub(crate) receivers: Receivers,
-    /// Each peer with a link has a record.
-    pub(crate) contacts: Contacts,
     /// The other members, in all states.
     pub(crate) members: BTreeSet<NodeId>,
-    /// When the first link of this node opened.
-    pub(crate) first_link: Option<Duration>,
-    pub(crate) readiness: Readiness,
-    pub(crate) pass: Option<Pass>,
-    /// The pulls that this node is answering: at most one for each link.
-    pub(crate) pulls: BTreeMap<LinkId, OpenPull>,
 }
 
 /// An open link.
@@ -85,12 +69,12 @@ pub(crate) struct Link {
     told: Option<Told>,
     /// The slots that the peer confirms, if it has told them. Otherwise it confirms the slots that it serves.
     confirms: Option<Slots>,
-    /// Whether this node waits for the reply to a [`pull`] on this link.
+    /// Whether this node waits for the reply to a [pull](super::health::pull) on this link.
     pub(crate) is_pulling: bool,
     /// The bulk transfer that is coming in.
     chunks: Option<Transfer>,
     /// Trace contexts of frames that have not been acknowledged.
-    traced: VecDeque<TracedFrame>,
+    pub(super) traced: VecDeque<TracedFrame>,
     /// Frames that have come in and have not been acknowledged.
     pub(crate) frames: usize,
     /// Whether the peer has sent a heartbeat on this link.
@@ -100,10 +84,10 @@ pub(crate) struct Link {
 }
 
 /// The trace contexts of a frame, and when they came in.
-struct TracedFrame {
-    frame: u64,
-    contexts: Vec<TraceContext>,
-    since: Duration,
+pub(super) struct TracedFrame {
+    pub(super) frame: u64,
+    pub(super) contexts: Vec<TraceContext>,
+    pub(super) since: Duration,
 }
 
 /// Returns the digest of all entries in each view, and computes each only once.
@@ -113,21 +97,14 @@ pub(crate) fn root_digests(state: &State) -> impl FnMut(View) -> Digest {
 }
 
 impl Peers {
-    pub(crate) fn new(runtime: &Runtime) -> Self {
-        let came_with_data = runtime.state.root_digest() != Digest::default();
+    pub(crate) fn new(came_with_data: bool, runtime: &Runtime) -> Self {
         Self {
             shard: Shard::default(),
             copy_settings: CopySettings::default(),
-            copy_status: CopyStatus::default(),
             votes: Votes::default(),
             links: BTreeMap::new(),
             receivers: Receivers::new(came_with_data, runtime),
-            contacts: Contacts::default(),
             members: BTreeSet::new(),
-            first_link: None,
-            readiness: Readiness::new(came_with_data),
-            pass: None,
-            pulls: BTreeMap::new(),
         }
     }
 
@@ -154,13 +131,6 @@ impl Peers {
             let keeps_entries = peer.copies.can_replace(&self.copy_settings);
             self.receivers.add(link, &peer, is_same_shard, keeps_entries, runtime);
         }
-        let contact = self.contacts.of(peer.node);
-        contact.is_same_shard = is_same_shard;
-        let list = self.votes.list().filter(|_| is_same_shard);
-        contact.voter = list.and_then(|voters| voters.number(&peer.name));
-        contact.link_opened(peer.incarnation, direction, runtime.now);
-        self.first_link.get_or_insert(runtime.now);
-        let node = peer.node;
         let opened = Link {
             peer,
             direction,
@@ -178,25 +148,19 @@ impl Peers {
         };
         self.links.insert(link, opened);
         self.recount_votes();
-        self.readiness.review_soon();
-        self.end_backlog(node, runtime);
     }
 
-    pub(crate) fn closed(&mut self, link: LinkId, now: Duration) {
-        let Some(closed) = self.links.remove(&link) else { return };
-        self.pulls.remove(&link);
+    /// Forgets a link, and returns the peer at its other end.
+    pub(crate) fn closed(&mut self, link: LinkId, now: Duration) -> Option<NodeId> {
+        let closed = self.links.remove(&link)?;
         if self.receivers.get(&closed.peer.node).is_some_and(|receiver| receiver.link == link) {
             self.receivers.suspend(closed.peer.node, now);
-        }
-        // Repair must prove the next link. This node may have that link already.
-        if self.contacts.of(closed.peer.node).is_proven {
-            self.prove_again(closed.peer.node, now);
         }
         if closed.direction == Direction::Incoming {
             self.receivers.schedule.end_transfer_from(closed.peer.node);
         }
         self.recount_votes();
-        self.readiness.review_soon();
+        Some(closed.peer.node)
     }
 
     /// A frame has come in. `Err` says why its link has to be closed.
@@ -213,57 +177,18 @@ impl Peers {
         Ok(())
     }
 
-    /// Notes that a frame has been merged. `new` of its entries have changed the state. `awaited` of its entries are
-    /// subtracted from the number that this node still expects from the peer while it catches up.
-    pub(crate) fn frame_merged(&mut self, link: LinkId, awaited: u64, new: u64, now: Duration) {
-        self.receivers.merged(new, now);
-        if let Some(known) = self.links.get(&link) {
-            self.arrived(known.peer.node, awaited, now);
-        }
-    }
-
-    /// Handles an acknowledgement, a heartbeat, or another message that is neither a frame nor part of a repair.
-    pub(crate) fn received(&mut self, link: LinkId, message: Message, runtime: &mut Runtime) {
-        let Some(known) = self.links.get_mut(&link) else { return };
-        match (known.direction, message) {
-            (Direction::Outgoing, Message::Ack { frame }) => {
-                let node = known.peer.node;
-                if let Some(receiver) = self.receivers.get_mut(&node)
-                    && receiver.link == link
-                {
-                    receiver.write_sets.acknowledged(frame);
-                    self.receivers
-                        .with_outbox(node, |outbox| outbox.acknowledged(frame, runtime.now));
-                    self.receivers.note_shared(node);
-                    self.end_backlog(node, runtime);
-                    self.follow_delivery(node, runtime);
-                    self.answer_pulls(runtime);
-                }
-            }
-            (Direction::Incoming, Message::Pull(pull)) => self.pull_received(link, &pull, runtime),
-            (Direction::Outgoing, Message::Pulled(pulled)) => {
-                self.pulled(link, &pulled, runtime.now)
-            }
-            (Direction::Incoming, Message::Heartbeat { root, standing, has_gap, shard_size }) => {
-                let contact = self.contacts.of(known.peer.node);
-                contact.shard_size = shard_size;
-                if has_gap {
-                    contact.rounds = Rounds::beginning_at(runtime.now);
-                }
-                self.heartbeat_received(link, root, standing, runtime);
-            }
-            (Direction::Incoming, Message::CatchUp(catch_up)) => known.catch_up = Some(catch_up),
-            (Direction::Incoming, Message::Clicks) => runtime.pace.note_click(runtime.now),
-            (Direction::Incoming, Message::Contexts { frame, contexts }) => {
-                // A peer that sends contexts without their frames loses them, and nothing else.
-                if known.traced.len() < runtime.bounds.frames_in_flight {
-                    known.traced.push_back(TracedFrame { frame, contexts, since: runtime.now });
-                }
-            }
-            (_, message) => {
-                runtime.close(link, format!("{} in the wrong direction", message.name()))
-            }
-        }
+    /// The peer has made a frame durable. Returns the peer, unless this node has a later link to it.
+    pub(crate) fn acknowledged(
+        &mut self,
+        link: LinkId,
+        frame: u64,
+        now: Duration,
+    ) -> Option<NodeId> {
+        let node = self.links[&link].peer.node;
+        self.receivers.get_mut(&node).filter(|it| it.link == link)?.write_sets.acknowledged(frame);
+        self.receivers.with_outbox(node, |outbox| outbox.acknowledged(frame, now));
+        self.receivers.note_shared(node);
+        Some(node)
     }
 
     /// Tells the peers of all shards that users click at this node.
@@ -308,76 +233,18 @@ impl Peers {
         receiver.is_some_and(|receiver| receiver.link == link)
     }
 
-    /// A comparison has found the state of a peer equal to the state of this node, so the peer lacks nothing.
-    pub(crate) fn found_equal(&mut self, node: NodeId, runtime: &mut Runtime) {
-        if let Some(receiver) = self.receivers.get_mut(&node) {
-            receiver.pending_rounds = 0;
-            self.receivers.note_progress();
-            self.follow_delivery(node, runtime);
-        }
-    }
-
-    /// When [`Receivers::advance`] or [`Self::review`] has something to do, if nothing else happens before.
-    pub(crate) fn next_deadline(&self) -> Option<Duration> {
-        let review = self.next_review()?;
-        Some(if self.receivers.by_node.is_empty() {
-            review
-        } else {
-            review.min(self.receivers.frames_due)
-        })
-    }
-
-    /// Notes which slots the peer on a link serves. Call [`Self::set_serving`] first.
-    pub(crate) fn set_slots(&mut self, link: LinkId, theirs: Slots, now: Duration) {
-        let ours = self.readiness.doubts.serving.slots;
-        let Some(known) = self.links.get_mut(&link) else { return };
-        let before = std::mem::replace(&mut known.view.slots, ours & theirs);
-        let has_changed = std::mem::replace(&mut known.served_by_peer, theirs) != theirs;
-        let node = known.peer.node;
-        let common = known.view.slots;
-        if known.is_same_shard && !before.includes(&common) {
-            self.deliver_again(node, now);
-            self.copy_again(node, now);
-        }
-        self.contacts.of(node).common = common;
-        if has_changed {
-            self.recount_votes();
-        }
-    }
-
-    /// Whether a comparison would only find what is on its way, or what this node has no room for.
-    pub(crate) fn is_busy_for(&self, link: LinkId, now: Duration) -> bool {
-        let node = self.links[&link].peer.node;
-        let receiver = self.receivers.get(&node);
-        let is_transferring = receiver.is_some_and(|receiver| receiver.outbox.is_transferring());
-        is_transferring || !self.can_take_from(node, now)
-    }
-
-    /// Whether this node has room for the entries of a peer, and is not getting them in another way.
-    pub(crate) fn can_take_from(&self, node: NodeId, now: Duration) -> bool {
-        !(self.readiness.is_stalled()
-            || self.receivers.schedule.has_other_transfer(node, now)
-            || self.awaits_backlogs(now))
-    }
-
     /// Makes repair pending with all peers of this shard, because this node is about to leave. A peer whose disk has failed
     /// answers none of these rounds, so this node never relies on the entries that such a peer has only in memory.
     ///
     /// A stalled node begins no rounds, so it would wait for them in vain.
-    pub(crate) fn compare_with_all(&mut self, now: Duration) {
-        if self.readiness.is_stalled() {
+    pub(crate) fn compare_with_all(&mut self, runtime: &Runtime) {
+        if runtime.is_stalled() {
             return;
         }
         let nodes: Vec<_> = self.receivers.of_this_shard().collect();
         for node in nodes {
-            self.receivers.needs_repair(node, now);
+            self.receivers.needs_repair(node, runtime.now);
         }
-    }
-
-    /// A round is over, and everything that it found missing at a peer is in the outbox.
-    pub(crate) fn round_done(&mut self, node: NodeId, runtime: &mut Runtime) {
-        self.receivers.count_round(node);
-        self.follow_delivery(node, runtime);
     }
 }
 

@@ -20,7 +20,9 @@ use likewise_state::value::Value;
 
 use super::Replication;
 use super::group_commit::Waiter;
+use super::peers::TracedFrame;
 use super::write_set::Report;
+use crate::cluster::member::Direction::{Incoming, Outgoing};
 use crate::cluster::member::LinkId;
 use crate::limits::{
     BATCH_BYTES_WHEN_FULL, FIRST_SEARCH_STEP, MOVED_CHUNK_SYNC_DELAY, WRITE_PAUSE,
@@ -103,6 +105,35 @@ impl Replication {
         }
     }
 
+    /// Handles an acknowledgement, a heartbeat, or another message that is neither a frame nor part of a repair.
+    pub(crate) fn received(&mut self, link: LinkId, message: Message) {
+        let Self { health, peers, runtime, .. } = self;
+        let Some(known) = peers.links.get_mut(&link) else { return };
+        match (known.direction, message) {
+            (Outgoing, Message::Ack { frame }) => {
+                if let Some(node) = peers.acknowledged(link, frame, runtime.now) {
+                    health.end_backlog(node, peers, runtime);
+                    health.follow_delivery(node, peers, runtime);
+                    health.answer_pulls(peers, runtime);
+                }
+            }
+            (Incoming, Message::Pull(pull)) => health.pull_received(link, &pull, peers, runtime),
+            (Outgoing, Message::Pulled(pulled)) => health.pulled(link, &pulled, peers, runtime.now),
+            (Incoming, heartbeat @ Message::Heartbeat { .. }) => {
+                health.heartbeat_received(link, &heartbeat, peers, runtime);
+            }
+            (Incoming, Message::CatchUp(catch_up)) => known.catch_up = Some(catch_up),
+            (Incoming, Message::Clicks) => runtime.pace.note_click(runtime.now),
+            (Incoming, Message::Contexts { frame, contexts }) => {
+                // A peer that sends contexts without their frames loses them, and nothing else.
+                if known.traced.len() < runtime.bounds.frames_in_flight {
+                    known.traced.push_back(TracedFrame { frame, contexts, since: runtime.now });
+                }
+            }
+            (_, other) => runtime.close(link, format!("{} in the wrong direction", other.name())),
+        }
+    }
+
     /// A peer has sent a frame. Frames of a link are merged in order.
     pub(crate) fn frame_received(&mut self, link: LinkId, frame: ReceivedFrame) {
         match self.peers.frame_received(link, &self.runtime) {
@@ -171,7 +202,7 @@ impl Replication {
     /// node whose memory is full makes smaller batches.
     fn batch_bytes_from_peers(&self) -> usize {
         let bytes = self.bounds().batch_bytes_from_peers;
-        if self.peers.readiness.memory() == Memory::Available {
+        if self.runtime.memory == Memory::Available {
             bytes
         } else {
             bytes.min(BATCH_BYTES_WHEN_FULL)
@@ -221,7 +252,9 @@ impl Replication {
         // far this frame lowers that count. All entries of a delta count, even if another peer has brought them
         // meanwhile. A chunk also has entries that were never missing, so only its new entries count.
         let awaited = delta_len.as_ref().map_or(0, |len| len.unwrap_or(new));
-        self.peers.frame_merged(link, awaited as u64, new as u64, self.runtime.now);
+        self.peers.receivers.merged(new as u64, self.runtime.now);
+        let node = self.peers.links[&link].peer.node;
+        self.health.arrived(node, awaited as u64, &mut self.peers, self.runtime.now);
         mistake!("frames are acknowledged before the sync" => return self.peers.acknowledge(link, frame.number, &mut self.runtime));
         let waiter = Waiter::Peer(link, frame.number);
         // No client waits for a chunk of a slot that moves here, so the chunk can share the sync of the next write. But
@@ -260,9 +293,9 @@ impl Replication {
         mistake!("chunks are not merged" => return Ok(()));
         let loaded = loader.load_with(&self.state, chunk, on_change);
         self.peers.receivers.changed_in_bulk(&slots);
-        first_slot
-            .into_iter()
-            .for_each(|slot| self.peers.reached_slot(link, slot, true, self.runtime.now));
+        first_slot.into_iter().for_each(|slot| {
+            self.health.reached_slot(link, slot, true, &self.peers, self.runtime.now)
+        });
         self.state.begin_erased_user_search(FIRST_SEARCH_STEP);
         loaded.map(drop).map_err(|error| error.to_string())
     }
@@ -270,7 +303,7 @@ impl Replication {
     /// Whether entries of other nodes can be merged: the memory and the disk have room, and the next batch is not full.
     pub(crate) fn takes_entries(&self) -> bool {
         self.commit.is_writable()
-            && self.peers.readiness.memory().has_reserve()
+            && self.runtime.memory.has_reserve()
             && self.commit.bytes() <= self.bounds().batch_bytes
     }
 }

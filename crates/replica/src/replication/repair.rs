@@ -54,6 +54,7 @@ use crate::limits::{
     REPAIR_TIMEOUT, SYMBOLS_MAX,
 };
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
+use crate::replication::health::HealthMonitor;
 use crate::replication::health::catching_up::Compared;
 use crate::replication::peers::view::View;
 use crate::replication::peers::{Peers, RepairMetrics};
@@ -178,14 +179,14 @@ impl Round {
     }
 
     /// The result of this round for catching up: when the peer was compared, and whether the peer is bootstrapped.
-    fn compared(&self, peers: &Peers) -> Compared {
+    fn compared(&self, health: &HealthMonitor, peers: &Peers) -> Compared {
         let has_common_slots = self.view == peers.view(self.link);
         Compared {
             began_at: self.began_at,
             at: self.asked_at,
             is_bootstrapped: self.is_peer_bootstrapped,
             slots: self.view.slots,
-            has_all_slots: has_common_slots && peers.serves_all_to_copy(self.link),
+            has_all_slots: has_common_slots && health.serves_all_to_copy(self.link, peers),
             has_common_slots,
         }
     }
@@ -195,13 +196,19 @@ impl Round {
     /// A node that has not caught up waits for the entries, and compares again. Any other node checks the result with
     /// another round: soon if the peer may still lack entries, and a little later if no client writes. Otherwise the
     /// next regular round is enough.
-    fn end(self, peers: &mut Peers, runtime: &mut Runtime) {
-        peers.round_done(self.node, runtime);
+    fn end(self, health: &mut HealthMonitor, peers: &mut Peers, runtime: &mut Runtime) {
+        health.round_done(self.node, peers, runtime);
         if self.is_regular {
             peers.receivers.schedule.rest_after_sketching(self.entries_done, runtime);
         }
-        if peers.needs_another_round(self.link, runtime.now) {
-            peers.await_missing(self.node, self.compared(peers), self.missing, runtime.now);
+        if health.needs_another_round(self.link, peers, runtime.now) {
+            health.await_missing(
+                self.node,
+                self.compared(health, peers),
+                self.missing,
+                peers,
+                runtime.now,
+            );
             peers.receivers.repair_again(self.node, REPAIR_RETRY_INTERVAL, runtime.now);
         } else if peers.receivers.is_repair_pending(self.node) {
             peers.receivers.repair_again(self.node, REPAIR_RETRY_INTERVAL, runtime.now);
@@ -276,8 +283,13 @@ fn fingerprint(digest: Digest, salt: u64) -> u8 {
 
 /// Whether repair on a link waits until this node has removed the likes of an erased user. Each node removes them at its own
 /// speed, so a sketch would find many differences that need no repair.
-fn waits_for_erasure(link: LinkId, peers: &Peers, runtime: &Runtime) -> bool {
-    runtime.state.is_erasing() && !peers.is_repair_urgent(link, runtime.now)
+fn waits_for_erasure(
+    link: LinkId,
+    health: &HealthMonitor,
+    peers: &Peers,
+    runtime: &Runtime,
+) -> bool {
+    runtime.state.is_erasing() && !health.is_repair_urgent(link, peers, runtime.now)
 }
 
 /// Divides slots into portions with a bounded number of entries.
@@ -304,24 +316,25 @@ impl Repair {
         &mut self,
         link: LinkId,
         message: Message,
+        health: &mut HealthMonitor,
         peers: &mut Peers,
         runtime: &mut Runtime,
     ) {
         let Some(known) = peers.links.get(&link) else { return };
         match message {
             reply if known.direction == Direction::Outgoing => {
-                self.replied(link, reply, peers, runtime)
+                self.replied(link, reply, health, peers, runtime)
             }
             Message::Compare { salt, root, fingerprints } => {
-                compare(link, salt, root, &fingerprints, peers, runtime)
+                compare(link, salt, root, &fingerprints, health, peers, runtime)
             }
             Message::SketchSlots { salt, slots, entries } => {
                 let request = RepairRequest { salt, slots, entries, is_push: false };
-                self.begin_response(link, request, peers, runtime);
+                self.begin_response(link, request, health, peers, runtime);
             }
             Message::PushSlots { salt, slots, entries } => {
                 let request = RepairRequest { salt, slots, entries, is_push: true };
-                self.begin_response(link, request, peers, runtime);
+                self.begin_response(link, request, health, peers, runtime);
             }
             Message::Sketch { first, symbols } => self.add_symbols(link, first, symbols, runtime),
             reply => runtime.close(link, format!("{} without a request", reply.name())),
@@ -339,27 +352,32 @@ impl Repair {
 
     /// Does what is due.
     #[inline]
-    pub(crate) fn advance(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
+    pub(crate) fn advance(
+        &mut self,
+        health: &mut HealthMonitor,
+        peers: &mut Peers,
+        runtime: &mut Runtime,
+    ) {
         self.advance_round(peers, runtime);
         if self.round.is_none() {
             self.begin_round(peers, runtime);
         }
-        self.work_on_sketches(peers, runtime);
+        self.work_on_sketches(health, peers, runtime);
         if self.user_hashes_until.take_if(|until| *until <= runtime.now).is_some() {
             self.user_hashes = UserHashes::default();
         }
     }
 
     /// When [`Self::advance`] has something to do, if nothing else happens before.
-    pub(crate) fn next_deadline(&self, peers: &Peers, now: Duration) -> Option<Duration> {
+    pub(crate) fn next_deadline(&self, peers: &Peers, runtime: &Runtime) -> Option<Duration> {
         if self.working_since().is_some() {
             return Some(self.steps.next_at());
         }
         match &self.round {
             Some(round) => Some(round.deadline()),
             // A stalled node begins no round until an input says that its disk and its memory have room again.
-            None if peers.readiness.is_stalled() => None,
-            None => peers.receivers.next_repair_at(now),
+            None if runtime.is_stalled() => None,
+            None => peers.receivers.next_repair_at(runtime.now),
         }
     }
 
@@ -370,7 +388,7 @@ impl Repair {
     }
 
     fn begin_round(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
-        if peers.readiness.is_stalled() {
+        if runtime.is_stalled() {
             return;
         }
         let Some(due) = peers.receivers.take_due_repair(runtime.now) else { return };
@@ -405,7 +423,14 @@ impl Repair {
     }
 
     /// Handles a reply of the responder.
-    fn replied(&mut self, link: LinkId, reply: Message, peers: &mut Peers, runtime: &mut Runtime) {
+    fn replied(
+        &mut self,
+        link: LinkId,
+        reply: Message,
+        health: &mut HealthMonitor,
+        peers: &mut Peers,
+        runtime: &mut Runtime,
+    ) {
         // Without a round on this link, the reply belongs to a round that was given up.
         let Some(mut round) = self.round.take_if(|round| round.link == link) else { return };
         // The reply describes the peer at some moment after the request, so only the time of the request is certain.
@@ -424,18 +449,18 @@ impl Repair {
             (Stage::Comparing, Message::Equal { bootstrapped }) => {
                 self.metrics.equal += 1;
                 round.is_peer_bootstrapped = bootstrapped;
-                peers.caught_up_with(round.node, round.compared(peers));
-                peers.round_done(round.node, runtime);
-                peers.found_equal(round.node, runtime);
-                peers.heard_bootstrapped(round.node, bootstrapped);
-                if peers.needs_another_round(link, runtime.now) {
+                health.caught_up_with(round.node, round.compared(health, peers), peers);
+                health.round_done(round.node, peers, runtime);
+                health.found_equal(round.node, peers, runtime);
+                health.heard_bootstrapped(round.node, bootstrapped, peers);
+                if health.needs_another_round(link, peers, runtime.now) {
                     peers.receivers.repair_again(round.node, REPAIR_RETRY_INTERVAL, runtime.now);
                 }
             }
             (Stage::Comparing, Message::Slots { bootstrapped, groups }) => {
                 round.is_peer_bootstrapped = bootstrapped;
-                peers.heard_bootstrapped(round.node, bootstrapped);
-                self.compare_slots(round, &groups, peers, runtime);
+                health.heard_bootstrapped(round.node, bootstrapped, peers);
+                self.compare_slots(round, &groups, health, peers, runtime);
             }
             (Stage::Sent(slot_sketch), Message::More { until })
                 if until > slot_sketch.sketch.size() as u64 =>
@@ -453,14 +478,14 @@ impl Repair {
                 // The responder lacks some entries too, and `elements` has the lower 32 bits of the hash of each.
                 round.stage = Stage::LookingUp(slot_sketch, Lookup::new(elements));
                 self.round = Some(round);
-                self.advance_lookup(peers, runtime);
+                self.advance_lookup(health, peers, runtime);
             }
             (
                 Stage::Sent(slot_sketch) | Stage::Sketching(slot_sketch, _),
                 Message::TransferSlots { missing },
             ) => {
                 round.transfer(&slot_sketch, missing, peers, runtime);
-                self.next_portion(round, peers, runtime);
+                self.next_portion(round, health, peers, runtime);
             }
             (_, reply) => {
                 self.metrics.failed += 1;
@@ -475,6 +500,7 @@ impl Repair {
         &mut self,
         mut round: Round,
         groups: &[(u8, [u8; GROUP_SLOTS])],
+        health: &mut HealthMonitor,
         peers: &mut Peers,
         runtime: &mut Runtime,
     ) {
@@ -499,18 +525,19 @@ impl Repair {
         round.comparisons += 1;
         if differing.is_empty() {
             self.metrics.equal += 1;
-            return round.end(peers, runtime);
+            return round.end(health, peers, runtime);
         }
         // A sketch would only find the entries of a backlog, which are on their way already.
-        if peers.receivers.has_backlog_for(round.node) || peers.awaits_backlogs(runtime.now) {
+        if peers.receivers.has_backlog_for(round.node) || health.awaits_backlogs(peers, runtime.now)
+        {
             return peers.receivers.repair_again(round.node, CATCH_UP_INTERVAL, runtime.now);
         }
-        if waits_for_erasure(round.link, peers, runtime) {
+        if waits_for_erasure(round.link, health, peers, runtime) {
             return peers.receivers.found_busy(round.node, runtime.now);
         }
         round.is_quiet &= peers.receivers.quiet_time(runtime.now) > REPAIR_RETRY_INTERVAL;
         if !round.is_quiet && is_narrowing && round.comparisons < REPAIR_COMPARISONS_MAX {
-            let is_urgent = peers.is_repair_urgent(round.link, runtime.now);
+            let is_urgent = health.is_repair_urgent(round.link, peers, runtime.now);
             let delay = if is_urgent { CATCH_UP_INTERVAL } else { REPAIR_RETRY_INTERVAL };
             round.suspected = Some(differing);
             round.stage = Stage::Confirming(runtime.now + delay);
@@ -519,11 +546,17 @@ impl Repair {
         }
         round.differences_per_slot = differences_per_slot(differing.len());
         round.portions = portions(view, differing, runtime);
-        self.next_portion(round, peers, runtime);
+        self.next_portion(round, health, peers, runtime);
     }
 
     /// Begins the sketch of the next portion of slots, or ends the round after the last portion.
-    fn next_portion(&mut self, mut round: Round, peers: &mut Peers, runtime: &mut Runtime) {
+    fn next_portion(
+        &mut self,
+        mut round: Round,
+        health: &mut HealthMonitor,
+        peers: &mut Peers,
+        runtime: &mut Runtime,
+    ) {
         assert!(self.round.is_none(), "a node runs one round of repair at a time");
         let is_push = round.push_repair.is_some();
         let Some(slots) = round.portions.pop_front() else {
@@ -532,7 +565,7 @@ impl Repair {
                 return;
             }
             self.metrics.repaired += 1;
-            return round.end(peers, runtime);
+            return round.end(health, peers, runtime);
         };
         // Slots may have grown since they were divided, and the responder refuses too many entries at once.
         let view = view_of(peers, round.link, is_push);
@@ -545,7 +578,7 @@ impl Repair {
         parts.into_iter().rev().for_each(|part| round.portions.push_front(part));
         if round.entries_done > 0 {
             // This only updates the progress that operators see. `false` reports it as comparing, and not as copying.
-            peers.reached_slot(round.link, slots[0].into(), false, runtime.now);
+            health.reached_slot(round.link, slots[0].into(), false, peers, runtime.now);
         }
         let entries = view.entries_in_all(&runtime.state, &slots);
         let differences = round.differences_in(slots.len(), entries);

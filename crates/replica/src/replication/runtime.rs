@@ -1,4 +1,5 @@
-//! What all parts of a replica work with: the time, the state, the bounds of queues, and the messages that wait to leave.
+//! What all parts of a replica work with: the time, the state, the bounds of queues, the room in memory and on
+//! disk, and the messages that wait to leave.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -11,6 +12,7 @@ use crate::limits::Bounds;
 use crate::message::Message;
 use crate::output::Output;
 use crate::replication::pace::Pace;
+use crate::request::memory::Memory;
 
 /// The surroundings of the state machines. It knows no peer, and makes no decision.
 pub(crate) struct Runtime {
@@ -21,6 +23,9 @@ pub(crate) struct Runtime {
     /// The time of the present input.
     pub(crate) now: Duration,
     pub(crate) pace: Pace,
+    pub(crate) memory: Memory,
+    /// Whether the journal takes writes.
+    pub(crate) is_writable: bool,
     /// How many inputs have come in.
     inputs: u64,
     /// What the node has yet to do on its links, in order.
@@ -37,6 +42,8 @@ impl Runtime {
             bounds,
             now: Duration::ZERO,
             pace: Pace::default(),
+            memory: Memory::Available,
+            is_writable: true,
             inputs: 0,
             outputs: VecDeque::new(),
             repair_bytes_sent: 0,
@@ -47,6 +54,11 @@ impl Runtime {
     pub(super) const fn begin_input(&mut self, now: Duration) {
         self.now = now;
         self.inputs += 1;
+    }
+
+    /// Whether this node can't take the changes of peers, because its disk can't write or its memory is too full.
+    pub(crate) fn is_stalled(&self) -> bool {
+        !self.is_writable || !self.memory.has_reserve()
     }
 
     pub(crate) fn send(&mut self, link: LinkId, message: &Message) {

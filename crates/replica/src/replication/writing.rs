@@ -92,7 +92,7 @@ impl Replication {
     /// Merges writes into the state, the next batch and the outboxes. Also returns the entry that has changed last.
     pub(super) fn merge_writes(&mut self, writes: &Writes) -> (Merged, Option<EntryRef>) {
         let state = self.state.clone();
-        let memory = self.peers.readiness.memory();
+        let memory = self.runtime.memory;
         let needs_copies =
             self.peers.copy_settings.min_copies > 1 && !mistake!("one disk is enough");
         // The write set of an erasure leaves only after the sweep, and no write set has a trace context.
@@ -123,7 +123,7 @@ impl Replication {
         if !self.peers.counts_voters() {
             return Slots::NONE;
         }
-        writes.slots(&self.state, &self.peers.readiness.doubts.serving.slots)
+        writes.slots(&self.state, &self.health.serving.slots)
     }
 
     /// Whether the last write erases a user whose likes are not all gone yet.
@@ -145,12 +145,12 @@ impl Replication {
         // A request without writes is a *barrier*: its answer says that all earlier changes are durable. A barrier is
         // admitted even while too few zones are reachable, because snapshots and the change feed depend on barriers.
         if !writes.is_empty() {
-            if let Some(shortage) = self.peers.copy_status.shortage() {
+            if let Some(shortage) = self.health.copy_status.shortage() {
                 return Err(RequestError::TooFewCopies(shortage));
             }
             // Usually a majority confirms all slots of this node, and then the slots of the writes don't matter.
             let votes = &self.peers.votes;
-            if !votes.reach(&self.peers.readiness.doubts.serving.slots)
+            if !votes.reach(&self.health.serving.slots)
                 && !votes.admit(&self.slots_to_confirm(writes), self.now())
             {
                 return Err(RequestError::TooFewCopies(Shortage::Moving));
@@ -170,8 +170,7 @@ impl Replication {
     /// is gone.
     #[inline]
     pub(crate) fn sweep(&mut self) {
-        for (origin, merged) in self.sweeping.advance(self.peers.readiness.memory(), &self.runtime)
-        {
+        for (origin, merged) in self.sweeping.advance(self.runtime.memory, &self.runtime) {
             self.accept_merged(origin, merged);
         }
     }

@@ -86,6 +86,7 @@ use crate::message::Message;
 use crate::message::moving::{Held, MoveMessage, SeenVoters};
 use crate::output::{BatchId, Save};
 use crate::replication::Replication;
+use crate::replication::health::HealthMonitor;
 use crate::replication::health::doubts::Serving;
 use crate::replication::peers::Peers;
 use crate::replication::peers::receivers::spreading::WantedSlots;
@@ -140,6 +141,8 @@ pub(crate) struct Moving {
     next_poll: Duration,
     /// Set when the map or a node's slots change, until replication and the routes of requests have been adapted.
     has_changed: bool,
+    /// How often the votes had changed when this node last looked.
+    seen_votes: u64,
 }
 
 /// What this node knows of the peer on a link.
@@ -184,6 +187,7 @@ impl Moving {
             dropping: Dropping::default(),
             next_poll: Duration::ZERO,
             has_changed: true,
+            seen_votes: 0,
         }
     }
 
@@ -250,8 +254,8 @@ impl Moving {
         // A node without a saved placement starts with the *first map*, which follows from `--shards`, and serves the
         // slots that this map gives it. While the node relies on that map, `needs_telling` is false. If such a node
         // hears of a later map before it has caught up, its slots may have moved long ago.
-        if !self.placement.needs_telling() && !replication.peers.readiness.has_caught_up() {
-            self.start_over(&replication.peers);
+        if !self.placement.needs_telling() && !replication.health.has_caught_up() {
+            self.start_over(&replication.health);
         }
         self.placement.merge(map);
         // This switches the state machine on, if it was idle.
@@ -352,7 +356,7 @@ impl Moving {
             self.changed();
             // `Holding` goes before `Confirm`. Otherwise the source would find that this node does not serve the delivered
             // slots, and would send `Delivered` again.
-            self.tell(&mut replication.peers, &mut replication.runtime);
+            self.tell(replication);
             self.confirm(&mut replication.runtime);
         }
     }
@@ -361,7 +365,8 @@ impl Moving {
     /// requests follow, and call this function again.
     #[inline]
     pub(crate) fn advance(&mut self, replication: &mut Replication) -> bool {
-        if replication.peers.votes.take_change() {
+        let votes = replication.peers.votes.changes;
+        if std::mem::replace(&mut self.seen_votes, votes) != votes {
             self.changed();
         }
         let is_idle = self.last_holding.is_none() && !self.has_changed;
@@ -373,13 +378,13 @@ impl Moving {
         if !self.has_changed {
             self.work(replication);
         }
-        self.tell(&mut replication.peers, &mut replication.runtime);
+        self.tell(replication);
         if !self.has_changed {
             return false;
         }
         self.has_changed = false;
         self.placement.assert_consistent();
-        self.adapt_replication(&mut replication.peers, replication.runtime.now);
+        self.adapt_replication(replication);
         true
     }
 
@@ -387,7 +392,7 @@ impl Moving {
     fn work(&mut self, replication: &mut Replication) {
         let now = replication.now();
         let is_polling = now >= self.next_poll;
-        self.start(&mut replication.peers, replication.runtime.now);
+        self.start(&mut replication.health, &mut replication.peers, replication.runtime.now);
         self.end_broken_migrations(&replication.peers);
         if is_polling {
             self.begin_migrations(&mut replication.peers, &replication.runtime);
@@ -402,15 +407,15 @@ impl Moving {
     }
 
     /// Sends `Holding` to all peers if its content has changed, and otherwise to the peers that have not got one yet.
-    fn tell(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
+    fn tell(&mut self, Replication { health, peers, runtime, .. }: &mut Replication) {
         let Some(last_holding) = self.last_holding else { return };
         let (map, hash) = self.placement.told_map();
         let mut held = Held {
             serving: self.placement.serving,
             paused: self.placement.paused,
             orphans: self.stranded(&runtime.state),
-            is_ready: peers.readiness.has_caught_up() && self.starting.is_none(),
-            is_stalled: peers.readiness.is_stalled(),
+            is_ready: health.has_caught_up() && self.starting.is_none(),
+            is_stalled: runtime.is_stalled(),
         };
         // Each dropped slot changes the set of orphans, up to a thousand times in a row. The peers get one `Holding` at the end.
         let (_, told_held) = last_holding;
@@ -449,25 +454,25 @@ impl Moving {
 
     /// Adapts replication to the present slots. Repair on a link compares only the slots that both ends serve, and a change
     /// goes to the peers that own or serve its slot.
-    fn adapt_replication(&mut self, peers: &mut Peers, now: Duration) {
-        self.note_what_shards_serve(peers);
-        peers.set_serving(self.serving(), self.has_started());
+    fn adapt_replication(&mut self, Replication { health, peers, runtime, .. }: &mut Replication) {
+        self.note_what_shards_serve(health);
+        health.set_serving(self.serving(), self.has_started());
         for (&link, peer) in &self.peer_placements {
-            peers.set_slots(link, peer.held.serving, now);
+            health.set_slots(link, peer.held.serving, peers, runtime.now);
             if peers.is_sending_on(link) {
                 self.adapt_outbox(peer, peers);
             }
         }
         let placement = &self.placement;
         peers.votes.has_shards = placement.map().all().len() > 1 || placement.owned() != Slots::ALL;
-        peers.set_own_slots(placement.confirming(), now);
-        peers.readiness.wait_for_shards = self.wait_for_shards(peers);
+        peers.set_own_slots(placement.confirming(), runtime.now);
+        health.wait_for_shards = self.wait_for_shards(peers);
         self.note_voters_of_shards(peers);
     }
 
     /// Only a majority of a shard can say that the shard has stopped serving a slot. In a split, the links close one by one,
     /// and the last one may lead to the only node that has handed the slot over.
-    fn note_what_shards_serve(&mut self, peers: &Peers) {
+    fn note_what_shards_serve(&mut self, health: &HealthMonitor) {
         let mut reports = BTreeMap::<&Shard, (Slots, BTreeSet<NodeId>)>::new();
         for peer in self.peer_placements.values() {
             if peer.map.is_some() && peer.shard != self.placement.shard {
@@ -478,7 +483,7 @@ impl Moving {
         }
         for (shard, (served, reporters)) in reports {
             let known = self.served_by_shards.entry(shard.clone()).or_default();
-            let is_final = peers.contacts.are_majority_of(shard, &reporters)
+            let is_final = health.contacts.are_majority_of(shard, &reporters)
                 || mistake!("the last linked node speaks for its shard");
             *known = if is_final { served } else { *known | served };
         }

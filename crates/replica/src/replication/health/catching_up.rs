@@ -27,12 +27,13 @@ use std::time::Duration;
 use likewise_state::mistake;
 use likewise_state::slot::{SLOTS, Slots};
 
+use super::HealthMonitor;
 use super::heartbeat::Heartbeat;
 use crate::cluster::health::{CatchUp, Health};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{PENDING_REPAIR_ROUNDS, ROUNDS_TO_CATCH_UP};
-use crate::replication::outbox::Mark;
 use crate::replication::peers::Peers;
+use crate::replication::peers::receivers::Delivery;
 use crate::replication::runtime::Runtime;
 
 /// The result of a finished round of repair that this node has begun.
@@ -70,46 +71,32 @@ impl Rounds {
     }
 }
 
-/// The sender's side of catching up: how far this node has come in sending one peer the entries that this node had when
-/// the link opened.
-///
-/// This is unrelated to the message `Delivered`, which belongs to moving slots.
-#[derive(Clone, Copy)]
-pub(crate) enum Delivery {
-    /// Repair is pending, so some of these entries may not be in the outbox yet.
-    Repairing,
-    /// Each of these entries is at the peer, or in the outbox before this mark.
-    Sending(Mark),
-    /// The peer has acknowledged all these entries.
-    Done,
-}
-
-impl Peers {
+impl HealthMonitor {
     /// Whether the last round on this link should be followed by another one soon, so that this node catches up.
-    pub(crate) fn needs_another_round(&self, link: LinkId, now: Duration) -> bool {
-        let Some(known) = self.links.get(&link) else { return false };
+    pub(crate) fn needs_another_round(&self, link: LinkId, peers: &Peers, now: Duration) -> bool {
+        let Some(known) = peers.links.get(&link) else { return false };
         let contact = &self.contacts.by_node[&known.peer.node];
         // Further rounds can bring this node in touch only with a peer that takes part. A peer that sends no heartbeats
         // sends no changes either.
         let needs_contact =
             contact.takes_part(now) && !(contact.is_in_touch(now) && contact.is_proven);
-        let needs_copy = !self.readiness.has_caught_up() && !self.has_copied_from(known.peer.node);
-        let is_starting = !self.readiness.is_first_catch_up_over() || needs_copy;
+        let needs_copy = !self.has_caught_up() && !self.has_copied_from(known.peer.node);
+        let is_starting = !self.is_first_catch_up_over() || needs_copy;
         needs_contact || known.is_same_shard && is_starting
     }
 
     /// Whether one of the two nodes on a link waits for repair before it is ready or current.
-    pub(crate) fn is_repair_urgent(&self, link: LinkId, now: Duration) -> bool {
-        let known = self.links.get(&link).filter(|known| known.is_same_shard);
+    pub(crate) fn is_repair_urgent(&self, link: LinkId, peers: &Peers, now: Duration) -> bool {
+        let known = peers.links.get(&link).filter(|known| known.is_same_shard);
         let heartbeat = known.and_then(|known| self.contacts.heartbeat(known.peer.node, now));
-        self.needs_another_round(link, now) || heartbeat == Some(Heartbeat::CatchingUp)
+        self.needs_another_round(link, peers, now) || heartbeat == Some(Heartbeat::CatchingUp)
     }
 
     /// Whether this node serves all slots that it must get from the peer on a link. In a cluster whose slots have
     /// moved, a new node serves no slot at first.
-    pub(crate) fn serves_all_to_copy(&self, link: LinkId) -> bool {
-        let serving = &self.readiness.doubts.serving;
-        self.links.get(&link).is_some_and(|known| {
+    pub(crate) fn serves_all_to_copy(&self, link: LinkId, peers: &Peers) -> bool {
+        let serving = &self.serving;
+        peers.links.get(&link).is_some_and(|known| {
             known.is_same_shard && serving.slots.includes(&(known.served_by_peer & serving.owned))
         })
     }
@@ -120,17 +107,19 @@ impl Peers {
         node: NodeId,
         round: Compared,
         entries: u64,
+        peers: &mut Peers,
         now: Duration,
     ) {
         let rounds = &mut self.contacts.of(node).rounds;
         rounds.awaited = (round.began_at >= rounds.first_at).then_some((round, entries));
         // If nothing is missing, the round is complete already.
-        self.arrived(node, 0, now);
+        self.arrived(node, 0, peers, now);
     }
 
     /// Counts entries that have arrived from a peer. They may complete a round, and so end the catching up with that
     /// peer.
-    pub(crate) fn arrived(&mut self, node: NodeId, entries: u64, now: Duration) {
+    pub(crate) fn arrived(&mut self, node: NodeId, entries: u64, peers: &mut Peers, now: Duration) {
+        let needs_confirmation = !self.is_bootstrapped();
         let Some(contact) = self.contacts.by_node.get_mut(&node) else { return };
         let Some((round, awaited)) = &mut contact.rounds.awaited else { return };
         *awaited = awaited.saturating_sub(entries);
@@ -148,14 +137,13 @@ impl Peers {
             Some(Heartbeat::CatchingUp) => !round.is_bootstrapped,
             _ => false,
         };
-        let needs_confirmation = !self.readiness.is_bootstrapped();
         if contact.rounds.completed >= ROUNDS_TO_CATCH_UP && (has_sent_all || !needs_confirmation) {
-            self.caught_up_with(node, round);
+            self.caught_up_with(node, round, peers);
         }
     }
 
     /// Notes that this node has all that a peer had at the time of a round.
-    pub(crate) fn caught_up_with(&mut self, node: NodeId, round: Compared) {
+    pub(crate) fn caught_up_with(&mut self, node: NodeId, round: Compared, peers: &mut Peers) {
         let contact = self.contacts.of(node);
         if round.has_all_slots {
             contact.note_copy(round.slots, round.is_bootstrapped);
@@ -174,49 +162,114 @@ impl Peers {
         // The health of a learner depends on the standing of the peer, which comes with the first heartbeat. And the likes
         // of a stalled peer may be old, so `review_join` decides whether they are enough for a new node.
         let is_enough = match contact.last_heartbeat {
-            None => !self.readiness.doubts.is_learner,
-            Some((heartbeat, _)) => {
-                heartbeat != Heartbeat::Stalled || self.readiness.is_bootstrapped()
-            }
+            None => !self.is_learner,
+            Some((heartbeat, _)) => heartbeat != Heartbeat::Stalled || self.is_bootstrapped(),
         };
         if round.is_bootstrapped && is_enough {
-            self.end_first_catch_up();
+            self.end_first_catch_up(peers);
         }
-        self.readiness.review_soon();
+        self.review_soon();
     }
 
     /// Whether the peer can catch up with this node. A peer of another shard can't.
-    pub(crate) fn helps_to_catch_up(&self, link: LinkId) -> bool {
-        mistake!("a node catches up with another shard" => return self.readiness.is_bootstrapped());
-        self.readiness.is_bootstrapped() && self.serves_all_to_copy(link)
+    pub(crate) fn helps_to_catch_up(&self, link: LinkId, peers: &Peers) -> bool {
+        mistake!("a node catches up with another shard" => return self.is_bootstrapped());
+        self.is_bootstrapped() && self.serves_all_to_copy(link, peers)
     }
 
-    pub(crate) fn heard_bootstrapped(&mut self, node: NodeId, bootstrapped: bool) {
-        if let Some(receiver) = self.receivers.get_mut(&node) {
+    pub(crate) fn heard_bootstrapped(
+        &mut self,
+        node: NodeId,
+        bootstrapped: bool,
+        peers: &mut Peers,
+    ) {
+        if let Some(receiver) = peers.receivers.get_mut(&node) {
             receiver.bootstrapped = Some(bootstrapped);
         }
     }
 
     /// Whether this node should wait to catch up with a peer, or `None` if the peer has not said yet. A stalled peer
     /// repairs nothing, so a node that has data of its own goes on without that peer.
-    pub(crate) fn can_catch_up_with(&self, node: NodeId, now: Duration) -> Option<bool> {
-        if self.readiness.is_restarting()
-            && self.contacts.heartbeat(node, now) == Some(Heartbeat::Stalled)
-        {
+    pub(crate) fn can_catch_up_with(
+        &self,
+        node: NodeId,
+        peers: &Peers,
+        now: Duration,
+    ) -> Option<bool> {
+        if self.is_restarting() && self.contacts.heartbeat(node, now) == Some(Heartbeat::Stalled) {
             return Some(false);
         }
-        self.receivers.get(&node)?.bootstrapped
+        peers.receivers.get(&node)?.bootstrapped
+    }
+
+    /// Whether a comparison would only find what is on its way, or what this node has no room for.
+    pub(crate) fn is_busy_for(&self, link: LinkId, peers: &Peers, runtime: &Runtime) -> bool {
+        let node = peers.links[&link].peer.node;
+        let receiver = peers.receivers.get(&node);
+        let is_transferring = receiver.is_some_and(|receiver| receiver.outbox.is_transferring());
+        is_transferring || !self.can_take_from(node, peers, runtime)
+    }
+
+    /// Whether this node has room for the entries of a peer, and is not getting them in another way.
+    pub(crate) fn can_take_from(&self, node: NodeId, peers: &Peers, runtime: &Runtime) -> bool {
+        !(runtime.is_stalled()
+            || peers.receivers.schedule.has_other_transfer(node, runtime.now)
+            || self.awaits_backlogs(peers, runtime.now))
+    }
+
+    /// A comparison has found the state of a peer equal to the state of this node, so the peer lacks nothing.
+    pub(crate) fn found_equal(&mut self, node: NodeId, peers: &mut Peers, runtime: &mut Runtime) {
+        if let Some(receiver) = peers.receivers.get_mut(&node) {
+            receiver.pending_rounds = 0;
+            peers.receivers.note_progress();
+            self.follow_delivery(node, peers, runtime);
+        }
+    }
+
+    /// A round is over, and everything that it found missing at a peer is in the outbox.
+    pub(crate) fn round_done(&mut self, node: NodeId, peers: &mut Peers, runtime: &mut Runtime) {
+        peers.receivers.count_round(node);
+        self.follow_delivery(node, peers, runtime);
+    }
+
+    /// Notes which slots the peer on a link serves. Call [`Self::set_serving`] first.
+    pub(crate) fn set_slots(
+        &mut self,
+        link: LinkId,
+        theirs: Slots,
+        peers: &mut Peers,
+        now: Duration,
+    ) {
+        let ours = self.serving.slots;
+        let Some(known) = peers.links.get_mut(&link) else { return };
+        let before = std::mem::replace(&mut known.view.slots, ours & theirs);
+        let has_changed = std::mem::replace(&mut known.served_by_peer, theirs) != theirs;
+        let node = known.peer.node;
+        let common = known.view.slots;
+        if known.is_same_shard && !before.includes(&common) {
+            self.deliver_again(node, peers, now);
+            self.copy_again(node, peers, now);
+        }
+        self.contacts.of(node).common = common;
+        if has_changed {
+            peers.recount_votes();
+        }
     }
 
     /// Advances the [`Delivery`] to a peer. When the delivery ends, the peer gets a heartbeat at once, because the peer
     /// may be waiting for that to become ready.
     #[inline]
-    pub(crate) fn follow_delivery(&mut self, node: NodeId, runtime: &mut Runtime) {
-        let Some(receiver) = self.receivers.by_node.get_mut(&node) else { return };
+    pub(crate) fn follow_delivery(
+        &mut self,
+        node: NodeId,
+        peers: &mut Peers,
+        runtime: &mut Runtime,
+    ) {
+        let Some(receiver) = peers.receivers.by_node.get_mut(&node) else { return };
         if matches!(receiver.delivery, Delivery::Repairing) && receiver.pending_rounds == 0 {
             receiver.delivery = Delivery::Sending(receiver.outbox.flush_and_mark());
-            self.receivers.frames_due =
-                self.receivers.frames_due.min(receiver.outbox.next_deadline());
+            peers.receivers.frames_due =
+                peers.receivers.frames_due.min(receiver.outbox.next_deadline());
         }
         if let Delivery::Sending(mark) = receiver.delivery
             && receiver.outbox.has_delivered(mark)
@@ -225,39 +278,39 @@ impl Peers {
             receiver.delivery = Delivery::Done;
             if receiver.is_same_shard {
                 if receiver.keeps_entries {
-                    self.receivers.progress.delivered_to(node);
+                    peers.receivers.progress.delivered_to(node);
                 }
-                self.send_heartbeat_to(node, runtime);
+                self.send_heartbeat_to(node, peers, runtime);
             }
         }
     }
 
     /// A peer of this shard has begun to serve more slots. If the peer is new, it has got these slots from another node.
     /// So the peer may lack entries that only this node has, and the [`Delivery`] begins again.
-    pub(crate) fn deliver_again(&mut self, node: NodeId, now: Duration) {
+    pub(crate) fn deliver_again(&mut self, node: NodeId, peers: &mut Peers, now: Duration) {
         if self.contacts.may_be_catching_up(node, now)
-            && let Some(receiver) = self.receivers.get_mut(&node)
+            && let Some(receiver) = peers.receivers.get_mut(&node)
         {
             receiver.pending_rounds = PENDING_REPAIR_ROUNDS;
             receiver.delivery = Delivery::Repairing;
-            self.receivers.repair_unless_planned(node, now);
+            peers.receivers.repair_unless_planned(node, now);
         }
     }
 
     /// This node and a peer of its shard now serve more slots in common. If this node is new, its earlier rounds have
     /// left those slots out, so the count of rounds begins anew.
-    pub(crate) fn copy_again(&mut self, node: NodeId, now: Duration) {
-        if !self.readiness.is_bootstrapped() {
+    pub(crate) fn copy_again(&mut self, node: NodeId, peers: &mut Peers, now: Duration) {
+        if !self.is_bootstrapped() {
             self.contacts.of(node).rounds = Rounds::beginning_at(now);
-            self.receivers.repair_unless_planned(node, now);
+            peers.receivers.repair_unless_planned(node, now);
         }
     }
 
     /// Makes this node catch up with a peer anew, before heartbeats with another digest count again.
-    pub(crate) fn prove_again(&mut self, node: NodeId, now: Duration) {
+    pub(crate) fn prove_again(&mut self, node: NodeId, peers: &mut Peers, now: Duration) {
         let contact = self.contacts.of(node);
         (contact.is_proven, contact.rounds) = (false, Rounds::default());
-        self.receivers.repair_unless_planned(node, now);
+        peers.receivers.repair_unless_planned(node, now);
     }
 }
 
@@ -276,13 +329,14 @@ pub(crate) struct Pass {
 ///
 /// Sketches and bulk transfers both go through the slots in ascending order, and the slots are about equally large. So
 /// the number of a slot tells how much is done.
-impl Peers {
+impl HealthMonitor {
     /// A sketch or a bulk transfer on a link has reached a slot.
     pub(crate) fn reached_slot(
         &mut self,
         link: LinkId,
         slot: usize,
         is_copying: bool,
+        peers: &Peers,
         now: Duration,
     ) {
         // The figure must not jump between two passes that run at once. Copying takes longer, so it goes first.
@@ -290,7 +344,7 @@ impl Peers {
             let has_same_activity = shown.catch_up.is_copying == is_copying;
             if has_same_activity { shown.link == link } else { is_copying }
         });
-        if is_shown && self.is_same_shard(link) {
+        if is_shown && peers.is_same_shard(link) {
             let catch_up = CatchUp { is_copying, percent: (100 * slot / SLOTS) as u8 };
             self.pass = Some(Pass { link, catch_up, advanced_at: now });
         }
@@ -302,7 +356,7 @@ impl Peers {
 
     /// How far this node is. A node that is current repairs too, but nothing waits for that.
     pub(super) fn catch_up(&self) -> Option<CatchUp> {
-        let pass = self.pass.filter(|_| self.readiness.health() != Health::Current)?;
+        let pass = self.pass.filter(|_| self.verdict != Health::Current)?;
         Some(pass.catch_up)
     }
 }

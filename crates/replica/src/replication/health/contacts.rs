@@ -96,6 +96,11 @@ impl Contacts {
         self.by_node.get(&node).is_some_and(|contact| contact.is_fit(now))
     }
 
+    /// See [`Contact::takes_part`].
+    pub(crate) fn takes_part(&self, node: NodeId, now: Duration) -> bool {
+        self.by_node[&node].takes_part(now)
+    }
+
     /// Whether a peer is fit, and its answers would have no mark.
     pub(crate) fn is_current(&self, node: NodeId, now: Duration) -> bool {
         let Some(contact) = self.by_node.get(&node) else { return false };

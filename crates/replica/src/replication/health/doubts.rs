@@ -19,6 +19,7 @@ use std::time::Duration;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
+use super::HealthMonitor;
 use super::contacts::{Contact, Contacts};
 use crate::cluster::health::{Health, Standing, Tally};
 use crate::cluster::member::NodeId;
@@ -26,17 +27,6 @@ use crate::cluster::shard::Shard;
 use crate::limits::CONTACT_TIMEOUT;
 use crate::replication::peers::Peers;
 use crate::replication::runtime::Runtime;
-
-/// What a node needs, besides its contacts, to tell whether it is unsure.
-#[derive(Default)]
-pub(crate) struct Doubts {
-    pub(super) is_learner: bool,
-    /// The setting `expect-nodes`.
-    pub(super) expected_nodes: usize,
-    /// When this node was last in touch with half of the expected nodes.
-    pub(super) had_enough_nodes_at: Option<Duration>,
-    pub(crate) serving: Serving,
-}
 
 /// The slots that this node serves, and the other shards that may take likes for some of them.
 pub(crate) struct Serving {
@@ -60,7 +50,7 @@ impl Default for Serving {
     }
 }
 
-impl Doubts {
+impl HealthMonitor {
     /// Whether this node alone is less than half of the expected nodes. A node without slots has no likes that could be
     /// old, so the nodes of a closed shard can stop in turn.
     pub(super) fn needs_peers(&self) -> bool {
@@ -71,9 +61,9 @@ impl Doubts {
     ///
     /// Half is enough. A node that has stopped earlier knows that this node was still running, and counts it. So that node
     /// needs more than half. A learner counts here once it has caught up, because it may replace a lost node.
-    pub(super) fn count_nodes(&mut self, contacts: &Contacts, now: Duration) {
-        let peers = contacts.by_node.iter().filter(|&(&node, contact)| {
-            let counts = contacts.members.counts(node) || contact.is_fit_learner(now);
+    pub(super) fn count_nodes(&mut self, now: Duration) {
+        let peers = self.contacts.by_node.iter().filter(|&(&node, contact)| {
+            let counts = self.contacts.members.counts(node) || contact.is_fit_learner(now);
             contact.is_same_shard && contact.is_in_touch(now) && counts
         });
         if 2 * (1 + peers.count()) >= self.expected_nodes {
@@ -86,25 +76,26 @@ impl Doubts {
         !self.needs_peers() || self.had_enough_nodes_at.is_some_and(|at| now < at + CONTACT_TIMEOUT)
     }
 
-    pub(super) fn lacks_current_peer(&self, contacts: &Contacts, now: Duration) -> bool {
+    pub(super) fn lacks_current_peer(&self, now: Duration) -> bool {
         self.is_learner
-            && !founds_shard(contacts, now)
-            && best_standing(contacts, now) < Some(Standing::Current)
+            && !founds_shard(&self.contacts, now)
+            && best_standing(&self.contacts, now) < Some(Standing::Current)
     }
 
     /// Promotes this node, which is current, if it is a learner and may count now.
-    pub(super) fn promote_if_due(&mut self, contacts: &Contacts, now: Duration) {
+    pub(super) fn promote_if_due(&mut self, now: Duration) {
         if self.is_learner {
-            self.is_learner = !is_vouched_for(contacts, now) && !founds_shard(contacts, now);
+            self.is_learner =
+                !is_vouched_for(&self.contacts, now) && !founds_shard(&self.contacts, now);
         }
     }
 
     /// During a move, both shards take likes for the moving slots. So a node needs a majority of each, as in Raft's joint
     /// consensus.
-    pub(super) fn reaches_sharing_shards(&self, contacts: &Contacts, now: Duration) -> bool {
+    pub(super) fn reaches_sharing_shards(&self, now: Duration) -> bool {
         let has_majority = |shard: &Shard| {
-            let members = contacts.members.of_other_shards.get(shard)?;
-            Some(contacts.tally(members, Duration::ZERO, now).has_majority())
+            let members = self.contacts.members.of_other_shards.get(shard)?;
+            Some(self.contacts.tally(members, Duration::ZERO, now).has_majority())
         };
         // An owner without known members may be out of reach. Any other shard without members has been stopped.
         self.serving.owners.iter().all(|shard| has_majority(shard) == Some(true))
@@ -147,11 +138,11 @@ fn knows_older_member(contacts: &Contacts, now: Duration) -> bool {
     contacts.members.older.iter().any(|node| !standing(node).is_some_and(Standing::is_learner))
 }
 
-impl Peers {
+impl HealthMonitor {
     /// The standing of this node, without regard to a receiver.
     pub(super) fn standing(&self, now: Duration) -> Standing {
-        let is_current = self.readiness.health() == Health::Current;
-        match (self.readiness.doubts.is_learner, is_current) {
+        let is_current = self.verdict == Health::Current;
+        match (self.is_learner, is_current) {
             (false, true) => Standing::Current,
             (false, false) => Standing::NotCurrent,
             (true, true) => Standing::Candidate,
@@ -172,16 +163,16 @@ impl Peers {
     }
 
     /// Sends a heartbeat to each learner that this node can newly vouch for.
-    pub(super) fn vouch_for_learners(&mut self, runtime: &mut Runtime) {
+    pub(super) fn vouch_for_learners(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
         let now = runtime.now;
         let learners = self.contacts.by_node.iter().filter(|(_, peer)| peer.is_candidate(now));
         let learners: Vec<_> = learners.map(|(&node, _)| node).collect();
         for node in learners {
-            let told = self.receivers.get(&node).and_then(|receiver| receiver.told_standing);
+            let told = peers.receivers.get(&node).and_then(|receiver| receiver.told_standing);
             if told != Some(Standing::Vouching)
                 && self.standing_for(node, now) == Standing::Vouching
             {
-                self.send_heartbeat_to(node, runtime);
+                self.send_heartbeat_to(node, peers, runtime);
             }
         }
     }

@@ -15,6 +15,7 @@ use std::time::Duration;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
+use super::HealthMonitor;
 use super::contacts::Contact;
 use super::stage::Stage;
 use crate::cluster::health::Wait;
@@ -57,14 +58,14 @@ enum Role {
     Absent,
 }
 
-impl Peers {
+impl HealthMonitor {
     /// Ends the steps of the start that depend on copies. Returns what the join waits for, if peers are missing.
-    pub(super) fn review_join(&mut self, now: Duration) -> Option<Wait> {
+    pub(super) fn review_join(&mut self, peers: &mut Peers, now: Duration) -> Option<Wait> {
         let mut sources = Vec::new();
         let mut new_peers = Vec::new();
         let mut unfinished = Vec::new();
         for &node in self.contacts.by_node.keys() {
-            match self.role_of(node) {
+            match self.role_of(node, peers) {
                 Role::Source => sources.push(node),
                 Role::New => new_peers.push(node),
                 Role::Unfinished => unfinished.push(node),
@@ -78,17 +79,17 @@ impl Peers {
 
         // The likes of stalled peers are enough if no other peer has any to give.
         if !sources.is_empty() && unfinished.is_empty() {
-            self.end_first_catch_up();
+            self.end_first_catch_up(peers);
         }
         // Only a new node with `--voters` or `--expect-nodes` needs more than the first catch-up.
-        if !matches!(self.readiness.stage, Stage::Joining | Stage::Copying) {
+        if !matches!(self.stage, Stage::Joining | Stage::Copying) {
             return None;
         }
-        if self.counts_voters() {
-            return self.review_join_by_voters(&sources, &unfinished, now);
+        if peers.counts_voters() {
+            return self.review_join_by_voters(&sources, &unfinished, peers, now);
         }
 
-        let expected = self.readiness.doubts.expected_nodes;
+        let expected = self.expected_nodes;
         mistake!("a new node is ready with the likes of one peer" => let expected = 2);
         let skipped = self.skipped_member(&sources, &new_peers);
         mistake!("new nodes count each other" => let skipped = None);
@@ -97,8 +98,8 @@ impl Peers {
         let counted = if skipped.is_some() { 1 + sources.len() } else { found };
         if counted >= expected {
             // If all peers are new, only the membership can tell that there is no older peer to catch up with.
-            if self.readiness.is_first_catch_up_over() {
-                self.readiness.stage.step_to(Stage::Copied);
+            if self.is_first_catch_up_over() {
+                self.stage.step_to(Stage::Copied);
             }
             return None;
         }
@@ -126,7 +127,7 @@ impl Peers {
     fn skipped_member(&self, sources: &[NodeId], new_peers: &[NodeId]) -> Option<NodeId> {
         let CountedMembers { older, left, .. } = &self.contacts.members;
         // An old member restarts as a new node for as long as its shard has no likes.
-        let has_old_likes = !sources.is_empty() || !self.readiness.doubts.is_learner;
+        let has_old_likes = !sources.is_empty() || !self.is_learner;
         for member in older {
             let is_copied = sources.contains(member) || new_peers.contains(member);
             // A member that has left has given its likes to the old nodes.
@@ -138,9 +139,9 @@ impl Peers {
         None
     }
 
-    fn role_of(&self, node: NodeId) -> Role {
+    fn role_of(&self, node: NodeId, peers: &Peers) -> Role {
         if !self.has_copied_from(node) {
-            let is_linked = self.link_to(node).is_some_and(|link| link.is_same_shard);
+            let is_linked = peers.link_to(node).is_some_and(|link| link.is_same_shard);
             return if is_linked { Role::Unfinished } else { Role::Absent };
         }
         let contact = &self.contacts.by_node[&node];
@@ -150,9 +151,9 @@ impl Peers {
 
     /// Whether this node has had all entries that a peer has in the slots of this shard.
     pub(super) fn has_copied_from(&self, node: NodeId) -> bool {
-        let wanted = self.readiness.doubts.serving.owned;
+        let wanted = self.serving.owned;
         mistake!("a new node skips the slots that its peer does not serve" =>
-            let wanted = self.link_to(node).map_or(wanted, |link| wanted & link.served_by_peer));
+            let wanted = wanted & self.contacts.by_node[&node].common);
         self.contacts.by_node[&node].copied.is_some_and(|copied| copied.slots.includes(&wanted))
     }
 }

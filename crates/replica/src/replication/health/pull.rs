@@ -21,6 +21,7 @@ use likewise_state::digest::Digest;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
+use super::HealthMonitor;
 use super::heartbeat::Heartbeat;
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::PULLED_SLOTS_MAX;
@@ -40,14 +41,13 @@ pub(crate) struct OpenPull {
 }
 
 /// The side of the new node.
-impl Peers {
+impl HealthMonitor {
     /// Asks each peer of this shard for the slots that repair will not bring.
-    pub(super) fn send_pulls(&mut self, runtime: &mut Runtime) {
-        let peers: Vec<NodeId> = self.receivers.of_this_shard().collect();
-        for node in peers {
-            let Some(slots) = self.slots_to_pull(node, runtime.now) else { continue };
-            let link = self.receivers.by_node[&node].link;
-            let known = self.links.get_mut(&link).expect("a receiver has a link");
+    pub(super) fn send_pulls(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
+        for node in Vec::from_iter(peers.receivers.of_this_shard()) {
+            let Some(slots) = self.slots_to_pull(node, peers, runtime) else { continue };
+            let link = peers.receivers.by_node[&node].link;
+            let known = peers.links.get_mut(&link).expect("a receiver has a link");
             if known.is_pulling {
                 continue;
             }
@@ -60,39 +60,51 @@ impl Peers {
     }
 
     /// What to ask a linked peer for now. A shard without slots still needs the floors of users, so the set can be empty.
-    fn slots_to_pull(&self, node: NodeId, now: Duration) -> Option<Slots> {
-        if self.has_copied_from(node) || !self.can_take_from(node, now) {
+    fn slots_to_pull(&self, node: NodeId, peers: &Peers, runtime: &Runtime) -> Option<Slots> {
+        if self.has_copied_from(node) || !self.can_take_from(node, peers, runtime) {
             return None;
         }
         let contact = &self.contacts.by_node[&node];
         let copied = contact.copied.map_or(Slots::NONE, |copied| copied.slots);
-        let missing = self.readiness.doubts.serving.owned - copied;
-        if contact.heartbeat(now)? == Heartbeat::Stalled {
+        let missing = self.serving.owned - copied;
+        if contact.heartbeat(runtime.now)? == Heartbeat::Stalled {
             mistake!("a new node skips a full peer" => return None);
             return Some(missing);
         }
-        let unserved = missing - self.link_to(node)?.served_by_peer;
+        let unserved = missing - peers.link_to(node)?.served_by_peer;
         mistake!("a new node skips the slots that its peer does not serve" => return None);
         (!unserved.is_empty()).then_some(unserved)
     }
 
     /// A peer has answered a pull.
-    pub(crate) fn pulled(&mut self, link: LinkId, pulled: &Pulled, now: Duration) {
-        let Some(known) = self.links.get_mut(&link).filter(|known| known.is_pulling) else {
+    pub(crate) fn pulled(
+        &mut self,
+        link: LinkId,
+        pulled: &Pulled,
+        peers: &mut Peers,
+        now: Duration,
+    ) {
+        let Some(known) = peers.links.get_mut(&link).filter(|known| known.is_pulling) else {
             return;
         };
         known.is_pulling = false;
         let node = known.peer.node;
         self.contacts.of(node).note_copy(pulled.slots, pulled.bootstrapped);
-        self.heard_bootstrapped(node, pulled.bootstrapped);
-        self.receivers.repair_unless_planned(node, now);
-        self.readiness.review_soon();
+        self.heard_bootstrapped(node, pulled.bootstrapped, peers);
+        peers.receivers.repair_unless_planned(node, now);
+        self.review_soon();
     }
 }
 
 /// The side of the peer.
-impl Peers {
-    pub(crate) fn pull_received(&mut self, link: LinkId, pull: &Pull, runtime: &mut Runtime) {
+impl HealthMonitor {
+    pub(crate) fn pull_received(
+        &mut self,
+        link: LinkId,
+        pull: &Pull,
+        peers: &mut Peers,
+        runtime: &mut Runtime,
+    ) {
         let state = &runtime.state;
         // The reply also names the empty slots that were not asked for. So the new node does not need this node again
         // if the shard gets more slots.
@@ -114,31 +126,31 @@ impl Peers {
                 .floors
                 .is_some_and(|theirs| theirs != state.user_floors_digest()),
             sent_on: None,
-            reply: Pulled { slots, bootstrapped: self.readiness.is_bootstrapped() },
+            reply: Pulled { slots, bootstrapped: self.is_bootstrapped() },
         };
         self.pulls.insert(link, open);
         // A stalled node begins no rounds. So only the pull tells it that waiting for this peer's likes would be in vain.
-        self.heard_bootstrapped(self.links[&link].peer.node, false);
-        self.answer_pulls(runtime);
+        self.heard_bootstrapped(peers.links[&link].peer.node, false, peers);
+        self.answer_pulls(peers, runtime);
     }
 
     /// Puts the slots of each open pull into the outbox, and replies once the new node has acknowledged them.
     #[inline]
-    pub(crate) fn answer_pulls(&mut self, runtime: &mut Runtime) {
+    pub(crate) fn answer_pulls(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
         if self.pulls.is_empty() {
             return;
         }
         self.pulls.retain(|link, open| {
-            let node = self.links[link].peer.node;
-            let Some(receiver) = self.receivers.get(&node) else { return true };
+            let node = peers.links[link].peer.node;
+            let Some(receiver) = peers.receivers.get(&node) else { return true };
             if open.sent_on != Some(receiver.link) {
                 open.sent_on = Some(receiver.link);
                 if open.has_other_floors {
-                    self.receivers.with_outbox(node, Outbox::push_user_floors);
+                    peers.receivers.with_outbox(node, Outbox::push_user_floors);
                 }
-                self.receivers.transfer_slots(node, &View::ALL, &open.slots_to_send, runtime);
+                peers.receivers.transfer_slots(node, &View::ALL, &open.slots_to_send, runtime);
             }
-            let is_done = self.receivers.by_node[&node].outbox.has_delivered_slots();
+            let is_done = peers.receivers.by_node[&node].outbox.has_delivered_slots();
             if is_done {
                 runtime.send(*link, &Message::Pulled(Box::new(open.reply.clone())));
             }

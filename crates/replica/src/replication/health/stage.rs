@@ -6,15 +6,16 @@
 //! empty, and must copy         Joining ──> Copying ──> Copied ──> Saving ───> CaughtUp
 //! ```
 //!
-//! The first arrow of each row is the *first catch-up*: see [`readiness`](super::review).
+//! The first arrow of each row is the *first catch-up*: see [`review`](super::review).
 
 use crate::cluster::start::Start;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Stage {
     /// The node has data of its own, and looks for a peer to catch up with.
     Restarting,
     /// The node has no data of its own, and looks for a peer to catch up with.
+    #[default]
     Empty,
     /// Like `Empty`, but the node must also [copy from voters or from each expected peer](super::join).
     Joining,
@@ -60,7 +61,7 @@ impl Stage {
         }
     }
 
-    /// True once, when the node has copied from all expected peers. `Readiness::join_saved` must follow when the entries
+    /// True once, when the node has copied from all expected peers. `HealthMonitor::join_saved` must follow when the entries
     /// are durable.
     pub(crate) fn begin_saving(&mut self) -> bool {
         let is_due = *self == Self::Copied;

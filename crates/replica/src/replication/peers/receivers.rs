@@ -19,8 +19,7 @@ use crate::cluster::health::Standing;
 use crate::cluster::member::{LinkId, NodeId, Peer};
 use crate::limits::{BACKLOG_TIMEOUT, PENDING_REPAIR_ROUNDS, TICK_MAX, TICK_MIN, TICK_PER_PEER};
 use crate::replication::backlogs::Backlogs;
-use crate::replication::health::catching_up::Delivery;
-use crate::replication::outbox::Outbox;
+use crate::replication::outbox::{Mark, Outbox};
 use crate::replication::runtime::Runtime;
 use crate::request::memory::Memory;
 use crate::request::trace::TraceContext;
@@ -86,6 +85,20 @@ pub(crate) struct Receiver {
     busy_delay: Duration,
 }
 
+/// The sender's side of [catching up](crate::replication::health::catching_up): how far this node has come in sending one peer the entries that this node had when
+/// the link opened.
+///
+/// This is unrelated to the message `Delivered`, which belongs to moving slots.
+#[derive(Clone, Copy)]
+pub(crate) enum Delivery {
+    /// Repair is pending, so some of these entries may not be in the outbox yet.
+    Repairing,
+    /// Each of these entries is at the peer, or in the outbox before this mark.
+    Sending(Mark),
+    /// The peer has acknowledged all these entries.
+    Done,
+}
+
 impl Receiver {
     /// At most how many entries the peer lacks, if that is known. A peer that does not keep them counts as lacking all.
     pub(super) fn lacking(&self) -> Option<u64> {
@@ -118,7 +131,7 @@ impl Receivers {
     }
 
     /// Counts the entries of a peer that have changed the state.
-    pub(super) fn merged(&mut self, entries: u64, now: Duration) {
+    pub(crate) fn merged(&mut self, entries: u64, now: Duration) {
         self.metrics.merged += entries;
         if entries > 0 {
             self.last_change = now;

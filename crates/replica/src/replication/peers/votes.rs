@@ -53,7 +53,8 @@ pub(crate) struct Votes {
     /// Whether this node has had its whole vote since its start.
     has_voted: bool,
     has_own_vote_grown: bool,
-    has_changed: bool,
+    /// Grows whenever any vote may have changed.
+    pub(crate) changes: u64,
 }
 
 /// The list of this node, and this node's place on it.
@@ -245,12 +246,6 @@ impl Votes {
     pub(crate) const fn take_own_growth(&mut self) -> bool {
         std::mem::replace(&mut self.has_own_vote_grown, false)
     }
-
-    /// Whether any vote may have changed since the last call.
-    #[inline]
-    pub(crate) const fn take_change(&mut self) -> bool {
-        std::mem::replace(&mut self.has_changed, false)
-    }
 }
 
 impl Peers {
@@ -322,8 +317,7 @@ impl Peers {
             electorate.slots = electorate.votes.iter().map(|vote| vote.slots).collect();
         }
         self.votes.electorates = electorates;
-        self.votes.has_changed = true;
-        self.readiness.review_soon();
+        self.votes.changes += 1;
     }
 
     fn electorates_without_votes(&self, own: &OwnList) -> Vec<Electorate> {
@@ -350,11 +344,14 @@ impl Peers {
     }
 
     /// Counts the voters that would get a write of this node now. `None` if this node counts no voters.
-    pub(super) fn count_reachable_voters(&mut self, now: Duration) -> Option<VoterCount> {
+    pub(crate) fn count_reachable_voters(
+        &mut self,
+        owned: Slots,
+        takes_part: impl Fn(NodeId) -> bool,
+    ) -> Option<VoterCount> {
         let own = self.votes.electorates.first().filter(|_| self.counts_voters())?;
         let is_reachable = |vote: &Vote| {
-            let takes_part = || self.contacts.by_node[&vote.node].takes_part(now);
-            vote.link.is_none_or(|link| self.is_sending_on(link) && takes_part())
+            vote.link.is_none_or(|link| self.is_sending_on(link) && takes_part(vote.node))
         };
         let slots_of = |vote: &Vote| if is_reachable(vote) { vote.slots } else { Slots::NONE };
         let electorates = self.votes.electorates.iter();
@@ -365,7 +362,7 @@ impl Peers {
         let (reachable, majority) = (own.count(is_reachable), own.majority());
         let has_own_zones = count_zones(settings) == reachable;
         // Slots that the other voters of this shard don't confirm either are still on their way here.
-        let due = own.slots_of_majority(|vote| vote.slots) & self.readiness.doubts.serving.owned;
+        let due = own.slots_of_majority(|vote| vote.slots) & owned;
 
         let votes = &mut self.votes;
         votes.reachable = slots;

@@ -23,13 +23,10 @@ use likewise_state::slot::Slots;
 use super::Peers;
 use super::receivers::Receiver;
 use super::votes::{Vote, Votes};
-use crate::cluster::copies::{CopySettings, CopyStatus, count_zones};
-use crate::cluster::health::Health;
+use crate::cluster::copies::count_zones;
 use crate::cluster::member::{Direction, LinkId, NodeId};
 use crate::limits::TICK_MIN;
 use crate::message::Message;
-use crate::replication::health::contacts::Contact;
-use crate::replication::health::heartbeat::Heartbeat;
 use crate::replication::pending_copies::PendingCopies;
 use crate::replication::runtime::Runtime;
 
@@ -85,20 +82,14 @@ impl Receiver {
     ///
     /// A frame leaves at once if the peer has acknowledged the last one. Otherwise the write sets of a tick share a frame.
     /// That frame leaves before the outbox would send the same changes.
-    fn write_sets_due(
-        &self,
-        contact: &Contact,
-        votes: &Votes,
-        pending: &PendingCopies,
-        now: Duration,
-    ) -> Option<Duration> {
+    fn write_sets_due(&self, votes: &Votes, pending: &PendingCopies) -> Option<Duration> {
         let WriteSetProgress { sent, in_flight, due, vote, .. } = &self.write_sets;
         let has_unsent = pending.len() > 0 && *sent < pending.end();
         let is_needed = match vote {
             Some(vote) => self.is_same_shard || vote.slots.intersects(pending.slots()),
             None => self.is_same_shard && !votes.cover_zones,
         };
-        if !has_unsent || !is_needed || !contact.takes_part(now) || !self.outbox.may_send() {
+        if !has_unsent || !is_needed || !self.outbox.may_send() {
             return None;
         }
         if in_flight.is_empty() {
@@ -109,42 +100,8 @@ impl Receiver {
 }
 
 impl Peers {
-    /// Sets the settings of this node, before the first link opens.
-    pub(crate) fn set_copy_settings(&mut self, settings: CopySettings, now: Duration) {
-        self.copy_settings = settings;
-        self.update_copy_status(now);
-    }
-
-    /// Brings [`Self::copy_status`] up to date. O(links).
-    pub(crate) fn update_copy_status(&mut self, now: Duration) {
-        let voters = self.count_reachable_voters(now);
-        let wanted = self.copy_settings.min_copies;
-        let wanted_by_peers = self.links.values().map(|link| link.peer.copies.min_copies);
-        // A node that has started, or was cut off, may lack many clicks, and takes writes only when it is in touch with a
-        // peer again. Reports would not be enough, because a clear or a refusal gets none.
-        let needed_slots = self.slots_only_from_own_shard(now);
-        let is_in_touch = self.readiness.health().has_caught_up()
-            && self
-                .contacts
-                .of_own_shard()
-                .any(|peer| peer.is_in_touch(now) && peer.common.includes(&needed_slots));
-        mistake!("a node that returns takes writes at once" => let is_in_touch = true);
-        let has_stalled_peer = self
-            .receivers
-            .of_this_shard()
-            .any(|node| self.contacts.heartbeat(node, now) == Some(Heartbeat::Stalled));
-        self.copy_status = CopyStatus {
-            voters,
-            wanted,
-            reachable: self.zones_with(|node, _| self.contacts.is_fit(node, now)),
-            is_in_touch: is_in_touch || wanted == 1,
-            has_stalled_peer,
-            lowest_wanted: wanted_by_peers.fold(wanted, usize::min),
-        };
-    }
-
     /// The number of zones of this node and of the peers of its shard that meet a condition.
-    fn zones_with(&self, counts: impl Fn(NodeId, &Receiver) -> bool) -> usize {
+    pub(crate) fn zones_with(&self, counts: impl Fn(NodeId, &Receiver) -> bool) -> usize {
         let peers = self.receivers.by_node.iter();
         let peers = peers.filter(|&(&node, peer)| peer.is_same_shard && counts(node, peer));
         let settings = peers.map(|(_, receiver)| &self.links[&receiver.link].peer.copies);
@@ -170,12 +127,16 @@ impl Peers {
         self.zones_with(|_, peer| peer.write_sets.confirmed >= end) >= self.copy_settings.min_copies
     }
 
-    /// Sends the write sets that are due.
-    pub(crate) fn send_write_sets(&mut self, pending: &PendingCopies, runtime: &mut Runtime) {
+    /// Sends the write sets that are due, to the peers that are fit.
+    pub(crate) fn send_write_sets(
+        &mut self,
+        pending: &PendingCopies,
+        is_fit: impl Fn(NodeId) -> bool,
+        runtime: &mut Runtime,
+    ) {
         let mut frames = Vec::new();
         for (node, receiver) in &mut self.receivers.by_node {
-            let contact = &self.contacts.by_node[node];
-            let due = receiver.write_sets_due(contact, &self.votes, pending, runtime.now);
+            let due = receiver.write_sets_due(&self.votes, pending).filter(|_| is_fit(*node));
             if due.is_none_or(|due| runtime.now < due) {
                 continue;
             }
@@ -228,33 +189,9 @@ impl Peers {
     pub(crate) fn next_write_sets_at(
         &self,
         pending: &PendingCopies,
-        now: Duration,
+        is_fit: impl Fn(NodeId) -> bool,
     ) -> Option<Duration> {
-        let receivers = self.receivers.by_node.iter();
-        receivers
-            .filter_map(|(node, peer)| {
-                peer.write_sets_due(&self.contacts.by_node[node], &self.votes, pending, now)
-            })
-            .min()
-    }
-
-    /// The slots that a peer of this shard must still serve, so that being in touch with the peer lets this node take writes.
-    ///
-    /// These are the slots that this node still serves although they are moving to another shard. A peer that has
-    /// handed such a slot over takes no more likes for it. So hearing from that peer no longer shows that this node has
-    /// the latest likes of the slot.
-    ///
-    /// A slot is left out if a fit, linked node of another shard serves it too, because that node sends the new likes
-    /// itself. That does not make up for likes that were missed earlier, so it applies only while this node is current.
-    fn slots_only_from_own_shard(&self, now: Duration) -> Slots {
-        let serving = &self.readiness.doubts.serving;
-        let mut slots = serving.slots - serving.owned;
-        if !slots.is_empty() && self.readiness.health() == Health::Current {
-            let of_other_shards = self.links.values().filter(|link| !link.is_same_shard);
-            for link in of_other_shards.filter(|link| self.contacts.is_fit(link.peer.node, now)) {
-                slots -= link.view.slots;
-            }
-        }
-        slots
+        let fit = self.receivers.by_node.iter().filter(|(node, _)| is_fit(**node));
+        fit.filter_map(|(_, peer)| peer.write_sets_due(&self.votes, pending)).min()
     }
 }

@@ -10,6 +10,7 @@ use likewise_state::state::entry_ref::EntryRef;
 use super::{Repair, Round, portions};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::MOVED_SKETCH_STEP;
+use crate::replication::health::HealthMonitor;
 use crate::replication::peers::Peers;
 use crate::replication::peers::view::View;
 use crate::replication::runtime::Runtime;
@@ -50,6 +51,7 @@ impl Repair {
         (node, link): (NodeId, LinkId),
         slots: &Slots,
         number: u64,
+        health: &mut HealthMonitor,
         peers: &mut Peers,
         runtime: &mut Runtime,
     ) -> bool {
@@ -60,7 +62,7 @@ impl Repair {
             PushRepair { link, whole: Slots::NONE, sketched: Slots::NONE, missing: Vec::new() };
         let numbers: Vec<u16> = slots.iter().map(|slot| slot as u16).collect();
         // A sketch takes memory for each entry, and sending whole slots does not.
-        if !peers.readiness.memory().has_reserve() {
+        if !runtime.memory.has_reserve() {
             peers.receivers.transfer_slots(node, &View::ALL, &numbers, runtime);
             push.whole = *slots;
             self.finished_push = Some(push);
@@ -71,7 +73,7 @@ impl Repair {
         round.push_repair = Some(push);
         round.differences_per_slot = 1.0;
         round.portions = portions(view_of(peers, link, true), numbers, runtime);
-        self.next_portion(round, peers, runtime);
+        self.next_portion(round, health, peers, runtime);
         true
     }
 

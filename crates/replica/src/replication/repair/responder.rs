@@ -13,6 +13,7 @@ use super::{Repair, Stage, fingerprint, group_digest, waits_for_erasure};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{REPAIR_TIMEOUT, SYMBOLS_MAX, USER_HASHES_TIME};
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
+use crate::replication::health::HealthMonitor;
 use crate::replication::peers::Peers;
 use crate::replication::runtime::Runtime;
 
@@ -54,6 +55,7 @@ pub(super) fn compare(
     salt: u64,
     root: Digest,
     theirs: &[u8; GROUPS],
+    health: &mut HealthMonitor,
     peers: &mut Peers,
     runtime: &mut Runtime,
 ) {
@@ -61,12 +63,12 @@ pub(super) fn compare(
     mistake!("only roots are compared" => let root = view.root_digest(&runtime.state));
     // A node whose disk can't write never says `Equal`. Some of its entries may be only in memory, and the peer would take
     // the reply as proof of a copy.
-    if peers.readiness.is_writable() && view.root_digest(&runtime.state) == root {
-        peers.found_equal(peers.links[&link].peer.node, runtime);
-        let bootstrapped = peers.helps_to_catch_up(link);
+    if runtime.is_writable && view.root_digest(&runtime.state) == root {
+        health.found_equal(peers.links[&link].peer.node, peers, runtime);
+        let bootstrapped = health.helps_to_catch_up(link, peers);
         return runtime.send(link, &Message::Equal { bootstrapped });
     }
-    if peers.is_busy_for(link, runtime.now) {
+    if health.is_busy_for(link, peers, runtime) {
         return runtime.send(link, &Message::Busy);
     }
     let numbered = (0u8..).zip(theirs);
@@ -78,7 +80,7 @@ pub(super) fn compare(
         let digest = |slot| view.slot_digest(&runtime.state, first + slot);
         (number, std::array::from_fn(|slot| fingerprint(digest(slot), salt)))
     });
-    let bootstrapped = peers.helps_to_catch_up(link);
+    let bootstrapped = health.helps_to_catch_up(link, peers);
     let groups = groups.collect();
     runtime.send(link, &Message::Slots { bootstrapped, groups });
 }
@@ -104,6 +106,7 @@ impl Repair {
         &mut self,
         link: LinkId,
         request: RepairRequest,
+        health: &mut HealthMonitor,
         peers: &mut Peers,
         runtime: &mut Runtime,
     ) {
@@ -115,14 +118,14 @@ impl Repair {
         let is_busy = match is_push {
             // A transfer to the peer must not delay a push. The peer may have no room for that transfer until it has
             // dropped the slots that it pushes.
-            true => !peers.can_take_from(node, runtime.now),
+            true => !health.can_take_from(node, peers, runtime),
             // While this node sends the peer a backlog, a sketch would only find entries that are on their way. So this
             // node refuses sketches. It still answers comparisons, which are the quickest way for the peer to learn
             // that nothing else is missing.
             false => {
                 peers.receivers.has_backlog_for(node)
-                    || peers.is_busy_for(link, runtime.now)
-                    || waits_for_erasure(link, peers, runtime)
+                    || health.is_busy_for(link, peers, runtime)
+                    || waits_for_erasure(link, health, peers, runtime)
             }
         };
         let is_new_round = self.answered_round != Some((link, salt));
@@ -139,7 +142,7 @@ impl Repair {
         self.answered_round = Some((link, salt));
         peers.receivers.found_repairing(node);
         if let Some(&first) = slots.first().filter(|_| !is_new_round) {
-            peers.reached_slot(link, first.into(), false, runtime.now);
+            health.reached_slot(link, first.into(), false, peers, runtime.now);
         }
         let ours = view_of(peers, link, is_push).entries_in_all(&runtime.state, &slots) as u64;
         // If one node has 300 entries more than the other, at least 300 entries differ. A sketch needs about 1.3

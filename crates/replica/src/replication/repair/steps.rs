@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::{Repair, Stage};
 use crate::limits::{SKETCH_RESTING_TIME_MAX, USER_HASHES_TIME};
 use crate::message::Message;
+use crate::replication::health::HealthMonitor;
 use crate::replication::peers::Peers;
 use crate::replication::runtime::Runtime;
 
@@ -24,7 +25,12 @@ impl Repair {
 
     /// Does a step as initiator and as responder, if one is due.
     #[inline]
-    pub(super) fn work_on_sketches(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
+    pub(super) fn work_on_sketches(
+        &mut self,
+        health: &mut HealthMonitor,
+        peers: &mut Peers,
+        runtime: &mut Runtime,
+    ) {
         let Some(since) = self.working_since() else { return };
         let now = runtime.now;
         let pace = runtime.pace;
@@ -33,17 +39,23 @@ impl Repair {
         }
         let ((), rested_at) = pace.step(now, || {
             self.advance_sketch(runtime);
-            self.advance_lookup(peers, runtime);
+            self.advance_lookup(health, peers, runtime);
             self.advance_response(peers, runtime);
         });
-        let is_urgent = || peers.links.keys().any(|&link| peers.is_repair_urgent(link, now));
+        let is_urgent =
+            || peers.links.keys().any(|&link| health.is_repair_urgent(link, peers, now));
         if pace.has_clicks(now) && now < since + SKETCH_RESTING_TIME_MAX && !is_urgent() {
             self.steps.rest_until(rested_at);
         }
     }
 
     /// Looks up a part of the entries that the responder wants, and sends the entries after the last part.
-    pub(super) fn advance_lookup(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
+    pub(super) fn advance_lookup(
+        &mut self,
+        health: &mut HealthMonitor,
+        peers: &mut Peers,
+        runtime: &mut Runtime,
+    ) {
         let Some(round) = &mut self.round else { return };
         let Stage::LookingUp(slot_sketch, lookup) = &mut round.stage else { return };
         if !slot_sketch.look_up(lookup) {
@@ -55,7 +67,7 @@ impl Repair {
             None => peers.receivers.send_missing(round.node, found.collect(), runtime.now),
         }
         let round = self.round.take().expect("the round has just been used");
-        self.next_portion(round, peers, runtime);
+        self.next_portion(round, health, peers, runtime);
     }
 
     /// Does a part of the work on a sketch, and sends its symbols after the last part.

@@ -80,7 +80,7 @@ impl Moving {
     ) -> MoveMessage {
         // Until the transfer of one source has ended, a second source would send the same entries.
         let source = peers.links[&link].peer.node;
-        let is_busy = peers.readiness.is_stalled()
+        let is_busy = runtime.is_stalled()
             || peers.receivers.schedule.has_other_transfer(source, runtime.now);
         if is_busy || self.placement.map_hash_if_saved() != Some(map) {
             return MoveMessage::Refusal { number };

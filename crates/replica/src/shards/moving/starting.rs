@@ -11,6 +11,7 @@ use likewise_state::slot::Slots;
 use super::Moving;
 use crate::cluster::shard::Shard;
 use crate::limits::HEARING_TIME;
+use crate::replication::health::HealthMonitor;
 use crate::replication::peers::Peers;
 
 /// A node that is not ready yet.
@@ -34,16 +35,16 @@ impl Moving {
     }
 
     /// Begins the start again, because this node has assumed the first map and hears of a later one before it has caught up.
-    pub(super) fn start_over(&mut self, peers: &Peers) {
+    pub(super) fn start_over(&mut self, health: &HealthMonitor) {
         // A node that came without data has none of the slots that its settings have promised.
-        if !peers.readiness.is_bootstrapped() {
+        if !health.is_bootstrapped() {
             self.placement.stop_serving(Slots::ALL);
         }
         self.starting = Some(Starting::new(self.placement.serving));
     }
 
     /// Takes the next step of a node that is starting.
-    pub(super) fn start(&mut self, peers: &mut Peers, now: Duration) {
+    pub(super) fn start(&mut self, health: &mut HealthMonitor, peers: &mut Peers, now: Duration) {
         let Some(mut starting) = self.starting.take() else { return };
 
         // 1. Collect what the peers that are ready serve, in this shard and in the others.
@@ -69,9 +70,9 @@ impl Moving {
         // 3. Catch up. Repair does that for the recovered slots, and a node without any has nothing to catch up on. A node that
         //    expects peers must still copy from each of them, once it serves their slots.
         if starting.recovered.is_empty() && has_heard {
-            peers.end_first_catch_up();
+            health.end_first_catch_up(peers);
         }
-        let has_caught_up = peers.readiness.has_caught_up();
+        let has_caught_up = health.has_caught_up();
         if has_caught_up {
             starting.caught_up_at.get_or_insert(now);
         }

@@ -8,6 +8,7 @@ use crate::cluster::shard::map::ShardMap;
 use crate::cluster::shard::{Shard, Shards};
 use crate::replication::Replication;
 use crate::replication::peers::Peers;
+use crate::replication::runtime::Runtime;
 
 /// The map of a node, and its slots by their states.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,7 +93,7 @@ impl MoveStatus {
 }
 
 impl Moving {
-    pub(crate) fn status(&self, Replication { peers, state, .. }: &Replication) -> MoveStatus {
+    pub(crate) fn status(&self, Replication { peers, runtime, .. }: &Replication) -> MoveStatus {
         let placement = &self.placement;
         let (owned, serving) = (placement.owned(), placement.serving);
         let is_voting = peers.counts_voters() && peers.votes.is_active();
@@ -104,18 +105,18 @@ impl Moving {
             incoming: owned - complete,
             outgoing: serving - owned,
             orphaned: if self.last_holding.is_some() {
-                placement.orphans(state)
+                placement.orphans(&runtime.state)
             } else {
                 Slots::NONE
             },
             dropped: self.dropping.slots,
             obstacle: None,
         };
-        MoveStatus { obstacle: self.obstacle(&status, peers), ..status }
+        MoveStatus { obstacle: self.obstacle(&status, peers, runtime), ..status }
     }
 
-    fn obstacle(&self, status: &MoveStatus, peers: &Peers) -> Option<Obstacle> {
-        if status.is_moving() && !peers.readiness.is_writable() {
+    fn obstacle(&self, status: &MoveStatus, peers: &Peers, runtime: &Runtime) -> Option<Obstacle> {
+        if status.is_moving() && !runtime.is_writable {
             return Some(Obstacle::Disk);
         }
         let leaving = status.outgoing | status.orphaned;
@@ -129,9 +130,7 @@ impl Moving {
         };
         let at_owner = owners.find_map(|(owner, _)| self.obstacle_at(owner, peers));
         at_owner.or_else(without_majority).or_else(|| match self.unserved().len() {
-            0 if !status.incoming.is_empty() && peers.readiness.is_stalled() => {
-                Some(Obstacle::Memory)
-            }
+            0 if !status.incoming.is_empty() && runtime.is_stalled() => Some(Obstacle::Memory),
             0 => None,
             slots => Some(Obstacle::Unserved { slots }),
         })

@@ -35,7 +35,7 @@ use crate::limits::{
     PENDING_REPAIR_ROUNDS, REPAIR_INTERVAL, REPAIR_RETRY_INTERVAL, REPAIR_START_DELAY,
     TRANSFER_IDLE_TIME,
 };
-use crate::replication::health::catching_up::Delivery;
+use crate::replication::peers::receivers::Delivery;
 use crate::replication::runtime::Runtime;
 
 /// A round of repair that begins now.
