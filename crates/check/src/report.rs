@@ -48,7 +48,7 @@ impl Finding {
     pub fn is_logged(&self) -> bool {
         use Name::*;
         match self.name {
-            JoinUnanswered | ClocksDiffer | CopiesDiffer | TooManyNodes | FolderNotLasting => true,
+            JoinUnanswered | ClocksDiffer | CopiesDiffer | FolderNotLasting => true,
             VotersDiffer | FilesMissing | OneZone | ZoneMissing | BackupStopped => true,
             FileNotLoaded => false,
             name => name.question() == Question::Access,
@@ -87,14 +87,7 @@ impl Report {
         if self.has(OneCopy) {
             return Vec::new();
         }
-        self.warnings(&[
-            CopiesDiffer,
-            VotersDiffer,
-            TooManyNodes,
-            OneZone,
-            NoSpareZone,
-            ZoneMissing,
-        ])
+        self.warnings(&[CopiesDiffer, VotersDiffer, OneZone, NoSpareZone, ZoneMissing])
     }
 
     /// The warnings about visitors in the list of members. Any token may read that list, so it does not say who can get in.

@@ -120,7 +120,7 @@ impl Member {
 
     /// Whether each of its writes is known to wait for a majority of the voters.
     pub(crate) fn counts_voters(&self) -> bool {
-        self.voters().is_some_and(|voters| !voters.is_empty()) && self.min_copies() > Some(1)
+        self.min_copies() > Some(1)
     }
 
     pub(crate) fn digest(&self, setting: Shared) -> Option<u64> {

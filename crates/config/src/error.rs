@@ -47,6 +47,18 @@ pub enum ConfigError {
         /// A list that begins with this node.
         example: String,
     },
+    /// Writes are to wait for copies, and no voters say whose copies count.
+    #[error(
+        "min-copies is {copies}, which needs voters: three nodes that confirm each write. Give all nodes the same names, as \
+         in\n\n    --voters {example}\n\nor as `voters = [...]` in the settings file. If other nodes still run release 0.10.0 \
+         without voters, go back to that release, and add the list there first; see docs/operating/upgrading.md"
+    )]
+    CopiesWithoutVoters {
+        /// The setting `min-copies`.
+        copies: usize,
+        /// A list of the known nodes.
+        example: String,
+    },
     /// A setting has an invalid value.
     #[error("{setting} is {value:?}: {remedy}")]
     Value {

@@ -112,7 +112,7 @@ pub struct Settings {
     pub join: Option<Vec<String>>,
 
     /// Names of three nodes, separated by commas. Each write waits until a majority of them has stored it, however many
-    /// other nodes there are. Give all nodes of a shard the same list. --cluster needs this or --min-copies
+    /// other nodes there are. Give all nodes of a shard the same list. --cluster needs this or --min-copies 1
     #[arg(long, env = "LIKEWISE_VOTERS", value_name = "NAME", value_delimiter = ',')]
     pub voters: Option<Vec<String>>,
 

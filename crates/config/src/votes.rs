@@ -73,6 +73,10 @@ impl Config {
         peers: &[String],
         is_single: bool,
     ) -> Result<(), ConfigError> {
+        if self.voters.is_none() && self.copies.min_copies > 1 {
+            let (copies, example) = (self.copies.min_copies, example_list(name, peers));
+            return Err(ConfigError::CopiesWithoutVoters { copies, example });
+        }
         if self.cluster.is_some() && self.voters.is_none() && !self.has_min_copies {
             if !is_single || self.copies.storage != Storage::SyncedDisk {
                 return Err(ConfigError::NoVoters { example: example_list(name, peers) });

@@ -118,23 +118,19 @@ pub struct QuorumConfig {
     /// The voter identities that it has saved, as [`Output::Persist`](crate::output::Output::Persist) gave them;
     /// `None` if there are none.
     pub persisted: Option<PersistedIdentities>,
-    /// Whether the node has complete data from a time in which it had no list. If the node has no saved identities either,
-    /// it is an active voter at once, because its peers have been counting it by its name.
-    pub gets_first_list: bool,
 }
 
 impl QuorumConfig {
     /// The settings of a node that starts without data.
     #[must_use]
     pub const fn first(voters: Voters, name: String) -> Self {
-        Self { voters, name, restarts: 1, persisted: None, gets_first_list: false }
+        Self { voters, name, restarts: 1, persisted: None }
     }
 }
 
 impl Quorum {
     pub(crate) fn new(me: NodeId, config: QuorumConfig, replication: &mut Replication) -> Self {
-        let QuorumConfig { voters, name, restarts, persisted, gets_first_list } = config;
-        let has_all_data = gets_first_list && persisted.is_none();
+        let QuorumConfig { voters, name, restarts, persisted } = config;
         let (voters_hash, count) = (voters.hash(), voters.names().len());
         // Under another list of voters the saved identities are those of other voters.
         let persisted = persisted
@@ -146,9 +142,8 @@ impl Quorum {
             });
         let mut known = persisted.identities.clone();
         let number = voters.number(&name);
-        let mut local =
+        let local =
             number.map(|number| LocalVoter::new(number, me, restarts, persisted, &mut known));
-        local.iter_mut().filter(|_| has_all_data).for_each(LocalVoter::skip_copies);
         let mut quorum = Self {
             voters,
             voters_hash,

@@ -107,10 +107,6 @@ impl Replica {
     /// Sets the zone of the node, how it stores writes, and how many copies it waits for. Call this first.
     #[must_use]
     pub fn with_copies(mut self, settings: CopySettings) -> Self {
-        if settings.min_copies > 1 && !mistake!("clients merge writes that wait for copies") {
-            // A write set is read from the state right after its writes. No other thread may write in between.
-            self.replication.commit.shared = None;
-        }
         let Replication { peers, health, runtime, .. } = &mut self.replication;
         peers.copy_settings = settings;
         health.update_copy_status(peers, runtime.now);
@@ -129,9 +125,12 @@ impl Replica {
     /// [`Self::with_shard`].
     #[must_use]
     pub fn with_voters(mut self, me: NodeId, config: QuorumConfig) -> Self {
-        // Voters pause writes and remember the order of changes. Both need every write to pass through the replica.
         self.replication.recent = Some(RecentChanges::default());
-        self.replication.commit.shared = None;
+        // Write pauses, the order of recent changes and write sets all need every write to pass through the replica.
+        self.replication
+            .commit
+            .shared
+            .take_if(|_| !mistake!("clients merge writes that wait for copies"));
         self.role.quorum = Some(Box::new(Quorum::new(me, config, &mut self.replication)));
         self
     }
@@ -152,6 +151,8 @@ impl Replica {
     /// Decides how the node starts. Call this last. Without it, the replica waits for one peer to catch up with.
     #[must_use]
     pub fn with_start(mut self, start: Start) -> Self {
+        let has_voters = self.role.quorum.is_some();
+        assert!(has_voters || !self.replication.peers.counts_voters(), "copies need voters");
         self.replication.health.begin(start);
         if start.is_alone() {
             self.replication.health.end_first_catch_up(&mut self.replication.peers);
@@ -162,8 +163,7 @@ impl Replica {
         self
     }
 
-    /// Merges writes on request threads, for this replica. `None` in a cluster with voters, or if writes
-    /// wait for copies.
+    /// Merges writes on request threads, for this replica. `None` in a cluster with voters.
     #[must_use]
     pub fn shared_batch(&self) -> Option<Arc<SharedBatch>> {
         self.replication.commit.shared.clone()
@@ -235,8 +235,7 @@ impl Replica {
     pub fn poll_output(&mut self) -> Option<Output> {
         // 1. Answers go first, because clients wait for them. A step of an erasure can produce one.
         self.replication.sweep();
-        let counts_voters = self.replication.peers.counts_voters();
-        self.replication.answer_copied(|| self.role.open_for_redos(counts_voters));
+        self.replication.answer_copied(|| self.role.open_for_redos());
         if let Some(answer) = self.next_answer() {
             return Some(answer);
         }

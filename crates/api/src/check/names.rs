@@ -1,4 +1,4 @@
-//! The questions, and the names of their findings. Scripts and alerts use these names, so a released name must stay.
+//! The questions, and the names of their findings. Scripts and alerts use these names, so a finding keeps its name.
 
 /// A question of the check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -86,9 +86,7 @@ names! {
     Clicks {
         OneCopy "one-copy",
         CopiesDiffer "copies-differ",
-        NoVoters "no-voters",
         VotersDiffer "voters-differ",
-        TooManyNodes "too-many-nodes",
         MoveInProgress "move-in-progress",
         NoSyncs "no-syncs",
         InMemory "in-memory",

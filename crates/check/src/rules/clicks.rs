@@ -14,7 +14,7 @@ mod voters;
 pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     find_too_few_copies(survey, report);
     for shard in survey.shards() {
-        voters::judge(&shard, report);
+        voters::find_different_lists(&shard, report);
     }
     let mut moving = survey.with(|facts| facts.is_moving);
     moving.retain(|member| !member.counts_voters());
@@ -47,8 +47,8 @@ fn find_too_few_copies(survey: &Survey, report: &mut Report) {
             problem: format!("A click is acknowledged with only one copy, on {nodes}."),
             harm: "A quick unlike can be lost at a node that lacks the like, and likes can be lost with a disk.",
             remedy: format!(
-                "Run at least three nodes, or three in each shard. On one node after the other, set {}, remove min-copies \
-                 and expect-nodes, and restart the node (see docs/operating/voters.md#adding-voters-to-a-running-cluster).",
+                "Run at least three nodes, or three in each shard. Restart one node after the other with {}. Then restart \
+                 each once more, without min-copies and expect-nodes (see docs/operating/voters.md#adding-voters-to-a-running-cluster).",
                 lines_to_paste(&survey.shards())
             ),
         });

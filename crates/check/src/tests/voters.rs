@@ -42,13 +42,9 @@ fn assert_says(survey: &Survey, name: Name, words: &str) {
 }
 
 #[test]
-fn only_a_cluster_without_voters_has_a_largest_size() {
+fn a_cluster_with_voters_may_have_any_size() {
     for (nodes, copies, voters, expected) in [
         (3, 1, "", vec![OneCopy]),
-        (3, 2, "", vec![NoVoters]),
-        (4, 2, "", vec![NoVoters, TooManyNodes]),
-        (5, 3, "", vec![NoVoters]),
-        (6, 3, "", vec![NoVoters, TooManyNodes]),
         (3, 1, "n0,n1,n2", vec![OneCopy]),
         (3, 3, "n0,n1,n2", vec![NoSpareZone]),
         (4, 2, "n0,n1,n2", vec![]),
@@ -62,21 +58,21 @@ fn only_a_cluster_without_voters_has_a_largest_size() {
 #[test]
 fn the_line_to_paste_keeps_the_voters_and_spreads_over_zones() {
     let line = r#"`voters = ["n0", "n1", "n2"]`"#;
-    assert_says(&with_copies(3, 2, ""), NoVoters, line);
     assert_says(&with_copies(3, 1, ""), OneCopy, line);
-    assert_says(&in_zones(with_copies(5, 2, ""), "xxyyz"), NoVoters, r#"["n0", "n2", "n4"]"#);
-    assert_says(&with_copies(2, 2, ""), NoVoters, r#"["n0", "n1", "THIRD-NODE"]"#);
+    assert_says(&in_zones(with_copies(5, 1, ""), "xxyyz"), OneCopy, r#"["n0", "n2", "n4"]"#);
+    assert_says(&with_copies(2, 1, ""), OneCopy, r#"["n0", "n1", "THIRD-NODE"]"#);
     assert_says(&with_copies(4, 1, "n3"), OneCopy, r#"["n3", "n0", "n1"]"#);
     let mut survey = two_shards();
     set_voters(&mut survey.members[3..], "");
-    assert_says(&survey, NoVoters, r#"["n3", "n4", "n5"]` in shard b"#);
+    survey.members.iter_mut().for_each(|member| member.copies.as_mut().unwrap().min_copies = 1);
+    assert_says(&survey, OneCopy, r#"["n3", "n4", "n5"]` in shard b"#);
 }
 
 #[test]
 fn expect_nodes_counts_only_without_voters() {
     for (expected_nodes, name) in [(1, NoExpectNodes), (5, NodesMissing)] {
         for (copies, voters, counts) in
-            [(2, "n0,n1,n2", false), (1, "n0,n1,n2", true), (2, "", true)]
+            [(2, "n0,n1,n2", false), (1, "n0,n1,n2", true), (1, "", true)]
         {
             let mut survey = with_copies(3, copies, voters);
             facts(&mut survey.members[0]).setup.expect_nodes = expected_nodes;

@@ -52,14 +52,7 @@ pub(super) fn settle(
     if found.as_ref().is_none_or(|found| found.last != voters) {
         voters_file::write(&folder, &noted).map_err(failed)?;
     }
-    let gets_first_list = has_all_likes && found.is_none();
-    Ok(Some(QuorumConfig {
-        voters,
-        name,
-        restarts: recovery.incarnation,
-        persisted,
-        gets_first_list,
-    }))
+    Ok(Some(QuorumConfig { voters, name, restarts: recovery.incarnation, persisted }))
 }
 
 fn identities(

@@ -80,6 +80,8 @@ fn copies_that_a_node_cannot_make_are_refused() {
         ("min-copies = 0".to_owned(), "min-copies is \"0\": use 1 to 8"),
         ("min-copies = 9".to_owned(), "min-copies is \"9\": use 1 to 8"),
         ("min-copies = 2".to_owned(), "min-copies is \"2\": set cluster too"),
+        (format!("{two}\nname = 'a'"), "which needs voters"),
+        (format!("{two}\nname = 'a'"), "\n    --voters a,SECOND-NODE,THIRD-NODE\n"),
         (format!("{two}\nin-memory = true"), "min-copies is \"2\": unset in-memory"),
         (
             format!("{two}\ndurability = 'interval'"),

@@ -68,7 +68,7 @@ impl Beginning {
         let Kept { members, is_learner, address } =
             folder.map(members_file::read).unwrap_or_default();
         let seeds = Seeds::new(join, folder);
-        let counts_voters = me.voters.is_some() && me.copies.min_copies > 1;
+        let counts_voters = me.copies.min_copies > 1;
         let was_learner = (!members.is_empty()).then_some(is_learner);
         // A shard may have no likes yet. Its nodes must not join anew at each start, because a new node accepts any list.
         let has_joined = counts_voters && was_learner == Some(false) && me.incarnation > 1;

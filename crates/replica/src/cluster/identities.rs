@@ -76,6 +76,11 @@ impl VoterIdentities {
         self.0.len()
     }
 
+    /// How many voters make a majority.
+    pub(crate) const fn majority(&self) -> usize {
+        self.0.len() / 2 + 1
+    }
+
     /// Whether there is none.
     #[must_use]
     pub const fn is_empty(&self) -> bool {

@@ -10,7 +10,7 @@ pub struct Start {
     pub is_new: bool,
     /// The setting `expect-nodes`: how many nodes its shard has at least. This is 1 or more.
     pub expected_nodes: usize,
-    /// Whether the node has a list of voters, and waits for copies. Then the voters take the place of `expected_nodes`.
+    /// Whether the writes of the node wait for voters. Then the voters take the place of `expected_nodes`.
     pub counts_voters: bool,
     /// Whether it was a [learner](super::health::Standing) when it saved its members. `None` if it remembers no member.
     pub was_learner: Option<bool>,

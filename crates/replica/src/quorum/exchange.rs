@@ -12,7 +12,6 @@ use crate::message::Message;
 use crate::message::voter::{VoterReply, VoterRequest};
 use crate::output::BatchId;
 use crate::quorum::Quorum;
-use crate::quorum::local_voter::Sources;
 use crate::replication::Replication;
 use crate::replication::peers::votes::Told;
 
@@ -168,18 +167,12 @@ impl Quorum {
 
     /// Brings this node closer to being an active voter, if it is a voter and not active yet.
     pub(super) fn advance_voter(&mut self, replication: &mut Replication) {
-        let majority = self.voters.majority();
         let Some(local) = &mut self.local else { return };
         if local.is_settled(&self.known) {
             return;
         }
-        let Replication { health, peers, .. } = &*replication;
-        let sources = Sources {
-            majority,
-            without_list: health.copied_voters_without_list(peers),
-            may_found: health.founding_wait(peers).is_none(),
-        };
-        if local.advance(&mut self.known, &sources, replication.now()) {
+        let may_found = replication.health.founding_wait(&replication.peers).is_none();
+        if local.advance(&mut self.known, may_found, replication.now()) {
             self.drop_outdated_replies();
             self.send_identities_to_all(replication);
             replication.peers.set_own_status(self.own_status());

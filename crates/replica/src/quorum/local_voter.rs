@@ -30,7 +30,7 @@
 //! [`RESUME_TIMEOUT`], it trusts its data, and needs only those that make a majority together with it. Otherwise two
 //! restarted voters of three could not vote until the third came back.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use likewise_state::mistake;
@@ -44,16 +44,6 @@ use crate::quorum::status::VoterStatus;
 /// How many new identities a node claims in a row if another node outbids each of them, as happens when two nodes have the
 /// same name. Then the node waits for [`CLAIM_INTERVAL`].
 const CLAIMS_IN_A_ROW: u32 = 3;
-
-/// What a voter needs to know, beyond its own copies, to tell whether it has copied enough.
-pub(super) struct Sources {
-    /// How many voters are a majority.
-    pub(super) majority: usize,
-    /// The numbers of the voters that have no list, and that this node has caught up with. They give no other copy.
-    pub(super) without_list: BTreeSet<usize>,
-    /// Whether this node may become active without a copy from an active voter.
-    pub(super) may_found: bool,
-}
 
 /// This node as a voter.
 pub(super) struct LocalVoter {
@@ -119,11 +109,6 @@ impl LocalVoter {
             voter.claim(known, Duration::ZERO);
         }
         voter
-    }
-
-    /// Makes a voter that has just claimed its first identity active as soon as that identity is saved.
-    pub(super) const fn skip_copies(&mut self) {
-        self.status = VoterStatus::Persisting;
     }
 
     /// Takes a new identity, later than all that are known.
@@ -242,10 +227,12 @@ impl LocalVoter {
     }
 
     /// Goes on to the next status if it can. Whether anything has changed for the other nodes.
+    ///
+    /// `may_found` says whether this node may become active without a copy from an active voter.
     pub(super) fn advance(
         &mut self,
         known: &mut VoterIdentities,
-        sources: &Sources,
+        may_found: bool,
         now: Duration,
     ) -> bool {
         let before = (self.status, self.identity);
@@ -260,10 +247,7 @@ impl LocalVoter {
             self.copied.iter().all(|(&voter, &(identity, _))| known.of(voter) == identity),
             "only copies from the latest identity of a voter count"
         );
-        let majority = sources.majority;
-        let by_name = sources.without_list.iter().filter(|voter| !self.copied.contains_key(voter));
-        let by_name = by_name.count();
-        let copied = self.copied.len() + by_name;
+        let (copied, majority) = (self.copied.len(), known.majority());
         let has_all = copied + 1 == known.len();
         match self.status {
             VoterStatus::Resuming => {
@@ -274,8 +258,7 @@ impl LocalVoter {
             }
             VoterStatus::Syncing => {
                 let active = self.copied.values().filter(|(_, is_active)| *is_active).count();
-                let active = active + by_name;
-                let has_all = has_all && (active > 0 || sources.may_found);
+                let has_all = has_all && (active > 0 || may_found);
                 mistake!("a wiped voter is active at once" => let has_all = has_all || self.identity.generation > 1);
                 if has_all || active >= majority {
                     self.status = VoterStatus::Persisting;

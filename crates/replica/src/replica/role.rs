@@ -24,10 +24,9 @@ impl Role {
         self.moving().map_or(Slots::ALL, |moving| moving.placement.answered())
     }
 
-    /// The slots in which this node may redo a click. If the node counts voters, a handover waits for the clicks that have begun.
-    pub(super) fn open_for_redos(&self, counts_voters: bool) -> Slots {
-        let moving = self.moving().filter(|_| counts_voters);
-        moving.map_or_else(|| self.answered(), |moving| moving.placement.serving)
+    /// The slots in which this node may redo a click. A handover waits for the clicks that have begun.
+    pub(super) fn open_for_redos(&self) -> Slots {
+        self.moving().map_or(Slots::ALL, |moving| moving.placement.serving)
     }
 
     #[inline]

@@ -93,8 +93,7 @@ impl Replication {
     pub(super) fn merge_writes(&mut self, writes: &Writes) -> (Merged, Option<EntryRef>) {
         let state = self.state.clone();
         let memory = self.runtime.memory;
-        let needs_copies =
-            self.peers.copy_settings.min_copies > 1 && !mistake!("one disk is enough");
+        let needs_copies = self.peers.counts_voters() && !mistake!("one disk is enough");
         // The write set of an erasure leaves only after the sweep, and no write set has a trace context.
         let is_in_write_set = needs_copies && !writes.concerns_floors() && writes.trace.is_none();
         let source = if is_in_write_set { Source::WriteSet } else { Source::Other };

@@ -167,8 +167,21 @@ impl Cluster {
         let me = NodeId(number as u64);
         let saved = node.placement.as_ref().map(|bytes| Saved::decode(bytes, &node.state).unwrap());
         let own = OwnShard { list, shard: node.shard.clone() };
-        let replica = Replica::with_bounds(me, node.state.clone(), self.bounds);
-        node.replica = replica.with_copies(node.copies.clone()).with_shard(me, &own, saved);
+        let mut replica = Replica::with_bounds(me, node.state.clone(), self.bounds)
+            .with_copies(node.copies.clone());
+        if let Some(voters) = node.voters.clone() {
+            replica = replica.with_voters(me, QuorumConfig::first(voters, peer(number).name));
+        }
+        node.replica = replica.with_shard(me, &own, saved);
+    }
+
+    /// Makes the first three nodes of each shard its voters, from their next start on.
+    pub(crate) fn list_voters(&mut self) {
+        for node in 0..self.nodes.len() {
+            let of_shard =
+                (0..self.nodes.len()).filter(|&it| self.nodes[it].shard == self.nodes[node].shard);
+            self.nodes[node].voters = Voters::new(of_shard.take(3).map(|it| peer(it).name)).ok();
+        }
     }
 
     /// Gives a node the facts of its start.

@@ -11,6 +11,9 @@ use super::*;
 
 const MOMENT: Duration = Duration::from_millis(100);
 
+/// The time in which new voters become active, also in several shards.
+const FOUNDING_TIME: Duration = Duration::from_secs(2);
+
 /// The settings of a node that syncs, and wants two copies.
 pub(crate) fn in_zone(zone: &str) -> CopySettings {
     CopySettings { zone: Some(zone.to_owned()), min_copies: 2, storage: Storage::SyncedDisk }
@@ -26,10 +29,11 @@ pub(crate) fn start(settings: &[CopySettings], shards: &[&str], bounds: Bounds) 
         if list.is_some() {
             cluster.nodes[node].shard = shards[node % shards.len()].into();
         }
-        cluster.start_in_shard(node, list.clone());
     }
+    cluster.list_voters();
+    (0..settings.len()).for_each(|node| cluster.start_in_shard(node, list.clone()));
     cluster.form();
-    cluster.run_for(MOMENT);
+    cluster.run_for(FOUNDING_TIME);
     cluster
 }
 

@@ -1,7 +1,5 @@
 //! Do all nodes of a shard have one list of voters? A click learns of the previous one only if the two have a node in common.
 
-use std::slice;
-
 use likewise_api::check::names::Name;
 
 use crate::report::Report;
@@ -11,14 +9,7 @@ use crate::survey::{Member, Shard, group};
 /// What a proposed list has in place of the nodes that don't exist yet. Its length is that of such a list.
 const PLACEHOLDERS: [&str; 3] = ["FIRST-NODE", "SECOND-NODE", "THIRD-NODE"];
 
-pub(super) fn judge(shard: &Shard<'_>, report: &mut Report) {
-    find_different_lists(shard, report);
-    if shard.voters().is_empty() {
-        find_no_voters(shard, report);
-    }
-}
-
-fn find_different_lists(shard: &Shard<'_>, report: &mut Report) {
+pub(super) fn find_different_lists(shard: &Shard<'_>, report: &mut Report) {
     let by_list = group(shard.running(), Member::voters);
     if by_list.len() < 2 {
         return;
@@ -33,41 +24,6 @@ fn find_different_lists(shard: &Shard<'_>, report: &mut Report) {
         harm: "A voter confirms no writes of a node with another list, so writes can stop. A node without voters can lose unlikes.",
         remedy: "Restart the nodes one by one with the same --voters, or with one list for each shard (see \
                  docs/operating/voters.md#changing-the-list).".to_owned(),
-    });
-}
-
-/// Without voters, two clicks have a node in common only while the copies are a majority of all nodes.
-fn find_no_voters(shard: &Shard<'_>, report: &mut Report) {
-    let lacks_voters =
-        |member: &&Member| member.voters().is_some() && member.min_copies() > Some(1);
-    let members: Vec<&Member> = shard.running().filter(lacks_voters).collect();
-    if members.is_empty() {
-        return;
-    }
-    let remedy = format!(
-        "On one node after the other, add {}, remove min-copies and expect-nodes, and restart the node (see \
-         docs/operating/voters.md#adding-voters-to-a-running-cluster).",
-        lines_to_paste(slice::from_ref(shard))
-    );
-    report.find(Name::NoVoters, &members, |nodes| Texts {
-        problem: format!("Writes wait for copies, but for no voters, on {nodes}."),
-        harm: "An unlike can be lost when nodes are added or replaced, or while posts move between shards.",
-        remedy: remedy.clone(),
-    });
-    let copies = shard.min_copies();
-    let nodes_max = copies.saturating_mul(2) - 1;
-    if shard.members.len() <= nodes_max {
-        return;
-    }
-    report.find(Name::TooManyNodes, &shard.members, |nodes| Texts {
-        problem: format!(
-            "{} has {} nodes ({nodes}), but without voters and with min-copies {copies}, clicks are safe only with up to \
-             {nodes_max} nodes.",
-            shard.subject(),
-            shard.members.len()
-        ),
-        harm: "An unlike can be lost if the nodes that store it have all missed the like.",
-        remedy,
     });
 }
 

@@ -39,11 +39,6 @@ impl Contact {
         let nothing = Copied { slots: Slots::NONE, is_of_bootstrapped: is_bootstrapped };
         self.copied.get_or_insert(nothing).slots |= slots;
     }
-
-    /// Whether this node has copied from the peer while the peer was not new.
-    pub(super) fn is_copy_of_bootstrapped(&self) -> bool {
-        self.copied.is_some_and(|copied| copied.is_of_bootstrapped)
-    }
 }
 
 /// What another node is to the join.
@@ -145,7 +140,7 @@ impl HealthMonitor {
             return if is_linked { Role::Unfinished } else { Role::Absent };
         }
         let contact = &self.contacts.by_node[&node];
-        let was_bootstrapped = contact.is_copy_of_bootstrapped();
+        let was_bootstrapped = contact.copied.is_some_and(|copied| copied.is_of_bootstrapped);
         if was_bootstrapped && contact.last_heartbeat.is_some() { Role::Source } else { Role::New }
     }
 

@@ -87,20 +87,6 @@ impl HealthMonitor {
         peers.links.values().find(is_dropped).map(|link| Wait::OtherList(link.peer.node))
     }
 
-    /// The numbers of the voters that have no list themselves, and whose likes this node has copied.
-    pub(crate) fn copied_voters_without_list(&self, peers: &Peers) -> BTreeSet<usize> {
-        let mut numbers = BTreeSet::new();
-        for link in peers.links.values().filter(|link| link.is_without_list()) {
-            let node = link.peer.node;
-            let contact = &self.contacts.by_node[&node];
-            if self.has_copied_from(node) && contact.is_copy_of_bootstrapped() {
-                numbers.extend(contact.voter);
-            }
-        }
-        numbers.retain(|&number| Some(number) != peers.votes.own_number());
-        numbers
-    }
-
     /// Whether repair has brought this node nearly all likes of the peer on a link.
     pub(crate) fn has_little_to_copy(&self, link: LinkId, peers: &Peers) -> bool {
         let has_copied = || self.has_copied_from(peers.links[&link].peer.node);

@@ -15,8 +15,6 @@
 //! A voter tells each change of these facts on all links, ahead of its next acknowledgement. When the vote of a peer begins or
 //! grows, the writer sends its waiting write sets again. So the peer had its vote when it merged each write set that counts.
 //!
-//! A peer without a list counts by its name alone. Otherwise writes would stop while an operator adds the list node by node.
-//!
 //! The voters of one shard that have one list are an *electorate*. While a slot moves, the nodes of both shards take its
 //! writes, and wait for the electorate that confirms the slot at that moment.
 
@@ -124,7 +122,7 @@ impl Electorate {
     }
 
     pub(crate) const fn majority(&self) -> usize {
-        self.known.len() / 2 + 1
+        self.known.majority()
     }
 
     /// The votes of each voter.
@@ -164,11 +162,6 @@ impl Electorate {
 }
 
 impl Link {
-    /// Whether the peer has no list of voters, and so counts by its name.
-    pub(crate) const fn is_without_list(&self) -> bool {
-        self.told.is_none() && self.peer.voters.is_none()
-    }
-
     /// The slots that the peer confirms if it has a vote.
     fn confirmed_slots(&self) -> Slots {
         self.confirms.unwrap_or(self.served_by_peer)
@@ -252,7 +245,7 @@ impl Peers {
     /// Whether writes and health depend on a majority of the voters.
     #[inline]
     pub(crate) const fn counts_voters(&self) -> bool {
-        self.votes.own.is_some() && self.copy_settings.min_copies > 1
+        self.copy_settings.min_copies > 1
     }
 
     /// Sets the list of this node, before the first link opens.
@@ -375,19 +368,16 @@ impl Peers {
 
 /// The vote of the peer on a link, with the index of its electorate.
 fn vote_of_peer(
-    own: &OwnList,
+    #[allow(unused_variables)] own: &OwnList,
     electorates: &[Electorate],
     id: LinkId,
     link: &Link,
 ) -> Option<(usize, Vote)> {
-    let number_of_name = own.voters.number(&link.peer.name).filter(|_| link.is_same_shard);
-    let by_name = || {
-        let (node, slots) = (link.peer.node, link.confirmed_slots());
-        let identity = VoterIdentity::NONE;
-        Some((0, Vote { link: Some(id), node, number: number_of_name?, identity, slots }))
-    };
-    let Some(told) = &link.told else { return by_name().filter(|_| link.is_without_list()) };
+    let told = link.told.as_ref()?;
     let index = electorates.iter().position(|it| it.is_of(&link.peer.shard, told));
-    mistake!("a voter with another list confirms" => if index.is_none() && told.is_active { return by_name() });
+    mistake!("a voter with another list confirms" => if index.is_none() && told.is_active && link.is_same_shard {
+        let (node, number) = (link.peer.node, own.voters.number(&link.peer.name)?);
+        return Some((0, Vote { link: Some(id), node, number, identity: VoterIdentity::NONE, slots: link.confirmed_slots() }));
+    });
     Some((index?, electorates[index?].vote_on(id, link, told)?))
 }
