@@ -5,12 +5,8 @@
 //! The node that a client asks is the *coordinator*. It asks all voters and needs the replies of a majority. One such
 //! request to all voters, with their replies, is a *round*.
 //!
-//! **A write** with a target (a like and the length that it is raised to) takes one round:
-//!
-//! ```text
-//! coordinator ── Merge {like: 3} ──> all voters     each merges it and makes it durable
-//! coordinator <── Merged, Merged ─── a majority     done
-//! ```
+//! **A write** has a fixed target: a like, and the length that it is raised to. The target reaches a majority in a write set,
+//! as a plain click does. A write without `seen` first reads the present length.
 //!
 //! **A linearizable read** of a post is answered when a majority reports *exactly the same state* of it:
 //!
@@ -29,9 +25,6 @@
 //! Any two majorities share a voter, whose state only grows. So the agreed states are a history of the post.
 //!
 //! # Other requests
-//!
-//! A write without a target reads first, because its target depends on the present length. After that read the
-//! target stays fixed, so a retry can't like or unlike a second time.
 //!
 //! A read at [`Level::Quorum`](crate::request::majority::Level::Quorum) is about one like. The coordinator takes the
 //! largest length that a majority reports. If some of these voters lack that length, the coordinator writes it to a majority
@@ -62,6 +55,7 @@ use crate::replication::peers::votes::{OwnStatus, Told};
 use crate::request::id::RequestId;
 use crate::request::majority::{PostKey, ReplyStatus};
 
+mod operations;
 mod write;
 mod read;
 mod voter;
@@ -73,9 +67,9 @@ pub mod status;
 use copy::StateCopy;
 use exchange::{Outgoing, RemoteVoter};
 use local_voter::LocalVoter;
+use operations::PendingOperation;
 use read::{QuorumRead, ReadId};
 use status::{QuorumMetrics, VoterStatus};
-use write::{PendingOperation, QuorumWrite};
 
 /// Everything that a node knows as a voter, as a coordinator, or as both.
 pub(crate) struct Quorum {
@@ -93,7 +87,6 @@ pub(crate) struct Quorum {
     /// Voters that copy the state of this node.
     copies: BTreeMap<LinkId, StateCopy>,
     operations: BTreeMap<RequestId, PendingOperation>,
-    writes: BTreeMap<RoundId, QuorumWrite>,
     reads: BTreeMap<ReadId, QuorumRead>,
     /// The read that each open round belongs to.
     rounds: BTreeMap<RoundId, ReadId>,
@@ -153,7 +146,6 @@ impl Quorum {
             outgoing: BTreeMap::new(),
             copies: BTreeMap::new(),
             operations: BTreeMap::new(),
-            writes: BTreeMap::new(),
             reads: BTreeMap::new(),
             rounds: BTreeMap::new(),
             shared_reads: BTreeMap::new(),
@@ -172,12 +164,6 @@ impl Quorum {
         self.remote.remove(&link);
         self.outgoing.remove(&link);
         self.copies.remove(&link);
-    }
-
-    /// Does everything that is due.
-    pub(crate) fn tick(&mut self, replication: &mut Replication) {
-        self.check_operations(replication);
-        self.advance_voter(replication);
     }
 
     /// Sends the messages of this turn.

@@ -15,7 +15,7 @@
 //! |---|---|
 //! | `role` | which of the state machines a node has |
 //! | `writes` | the first step of every write, and the loop that turns each answer into the next step |
-//! | `bundling`, `dividing`, `erasing`, `majority` | the writes that take several steps |
+//! | `bundling`, `dividing`, `erasing` | the writes that take several steps |
 //! | `forwarding`, `long_reads` | how this node answers the questions of other nodes |
 //! | `status` | what the node can ask about the replica |
 
@@ -43,8 +43,8 @@ use crate::replication::group_commit::{JournalState, Waiter};
 use crate::replication::receiving::{Entries, ReceivedFrame};
 use crate::replication::recent::RecentChanges;
 use crate::replication::shared_batch::SharedBatch;
-use crate::replication::write_pause::Paused;
 use crate::request::answer::Answer;
+use crate::request::error::RequestError;
 use crate::request::id::{Origin, RequestId};
 use crate::shards::forwarding::Forwarding;
 use crate::shards::moving::Moving;
@@ -55,7 +55,6 @@ mod writes;
 mod bundling;
 mod dividing;
 mod erasing;
-mod majority;
 mod forwarding;
 mod long_reads;
 mod status;
@@ -64,7 +63,6 @@ use bundling::Bundles;
 use dividing::Divisions;
 use erasing::Erasure;
 use long_reads::LongReads;
-use majority::MajorityWrite;
 use role::Role;
 pub use status::Backlog;
 
@@ -77,7 +75,6 @@ pub struct Replica {
     bundles: Bundles,
     divisions: Divisions,
     erasures: BTreeMap<RequestId, Erasure>,
-    by_majority: BTreeMap<RequestId, MajorityWrite>,
     long_reads: LongReads,
 }
 
@@ -99,7 +96,6 @@ impl Replica {
             bundles: Bundles::default(),
             divisions: Divisions::default(),
             erasures: BTreeMap::new(),
-            by_majority: BTreeMap::new(),
             long_reads: LongReads::default(),
         }
     }
@@ -199,7 +195,14 @@ impl Replica {
             Input::Write { request, writes } => self.write(request, writes),
             Input::Merged { request, merged } => self.accept_merged(request, merged),
             Input::Coordinate { request, operation, timeout } => {
-                self.coordinate(request, operation, timeout);
+                let begin = |quorum: &mut Quorum| {
+                    quorum.begin_read(request, operation, timeout, &mut self.replication)
+                };
+                if let Err(error) =
+                    self.role.quorum_mut().map_or(Err(RequestError::NoVoters), begin)
+                {
+                    self.replication.answer(Origin::Client(request), Answer::Quorum(Err(error)));
+                }
             }
             Input::Ask { request, question } => self.ask(Origin::Client(request), question),
             Input::Map(map) => {
@@ -319,18 +322,8 @@ impl Replica {
         if self.replication.pauses.is_empty() {
             return;
         }
-        for paused in self.replication.pauses.take_resumed(self.replication.now()) {
-            match paused {
-                Paused::Client(origin, writes) => self.replication.write(origin, writes),
-                Paused::Target(target) => {
-                    self.with_quorum(|quorum, replication| quorum.write(target, replication))
-                }
-                Paused::Merge { from, round, entries } => {
-                    self.with_quorum(|quorum, replication| {
-                        quorum.merge(from, round, &entries, replication)
-                    });
-                }
-            }
+        for (origin, writes) in self.replication.pauses.take_resumed(self.replication.now()) {
+            self.replication.write(origin, writes);
         }
     }
 

@@ -367,6 +367,16 @@ const CHECKED: &[Mistake] = &[
         run: (OneCopy, 78),
         found_by: &[LIKE],
     },
+    Mistake {
+        name: "a quorum write needs no write set",
+        run: (OneCopy, 4),
+        found_by: &[POST, LIKE],
+    },
+    Mistake {
+        name: "a void target is confirmed",
+        run: (OneCopy, 4),
+        found_by: &[DELETED, ERASED, POST],
+    },
     // Shards.
     Mistake {
         name: "a write without a version is sent again",
@@ -494,7 +504,6 @@ const CHECKED: &[Mistake] = &[
         run: (Copies, 43),
         found_by: &[CLICK],
     },
-    Mistake { name: "a write by majority needs no copies", run: (Copies, 276), found_by: &[CLICK] },
     Mistake {
         name: "two nodes of one zone count as two copies",
         run: (Copies, 25),

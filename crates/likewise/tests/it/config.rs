@@ -80,8 +80,6 @@ fn copies_that_a_node_cannot_make_are_refused() {
         ("min-copies = 0".to_owned(), "min-copies is \"0\": use 1 to 8"),
         ("min-copies = 9".to_owned(), "min-copies is \"9\": use 1 to 8"),
         ("min-copies = 2".to_owned(), "min-copies is \"2\": set cluster too"),
-        (format!("{two}\nname = 'a'"), "which needs voters"),
-        (format!("{two}\nname = 'a'"), "\n    --voters a,SECOND-NODE,THIRD-NODE\n"),
         (format!("{two}\nin-memory = true"), "min-copies is \"2\": unset in-memory"),
         (
             format!("{two}\ndurability = 'interval'"),
@@ -92,6 +90,13 @@ fn copies_that_a_node_cannot_make_are_refused() {
         let problem = problem(&text);
         assert!(problem.starts_with(expected), "{text}: {problem}");
     }
+}
+
+#[test]
+fn two_copies_without_voters_are_refused_with_a_line_to_paste() {
+    let problem = problem("min-copies = 2\ncluster = '127.0.0.1:1'\nname = 'a'");
+    assert!(problem.starts_with("min-copies is 2, which needs voters"), "{problem}");
+    assert!(problem.contains("\n    --voters a,SECOND-NODE,THIRD-NODE\n"), "{problem}");
 }
 
 #[test]

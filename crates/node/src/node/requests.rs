@@ -83,13 +83,10 @@ impl Node {
     /// If no majority of the voters agrees within `timeout`.
     pub async fn coordinate(
         &self,
-        mut operation: Operation,
+        operation: Operation,
         timeout: Duration,
     ) -> Result<Agreed, RequestError> {
         let span = self.traces().and_then(|traces| traces.votes(operation.level()));
-        if let Some(span) = &span {
-            operation = operation.traced(span.context());
-        }
         let result = self.request(|reply| Event::Coordinate { operation, timeout, reply }).await;
         if let Some(span) = span {
             span.end(result.as_ref().map(|agreed| agreed.rounds));

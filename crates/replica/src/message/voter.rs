@@ -26,7 +26,7 @@ pub struct RoundId(pub u64);
 /// A request of a coordinator to a voter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum VoterRequest {
-    /// Merge these entries, and reply when they are durable.
+    /// Merge these entries, and reply when they are durable. Only release 0.10.0 sends this request.
     Merge {
         /// The round.
         id: RoundId,

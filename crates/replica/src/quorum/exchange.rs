@@ -60,7 +60,10 @@ impl Quorum {
                 self.execute_all(link, requests, replication)
             }
             Message::VoterReplies { replies, .. } => {
-                return self.replies_received(link, replies, replication);
+                let remote = self.remote.get(&link).filter(|remote| remote.is_active);
+                if let Some(voter) = remote.map(|remote| (remote.number, remote.identity)) {
+                    replies.into_iter().for_each(|reply| self.reported(voter, reply, replication));
+                }
             }
             Message::CopyState { generation, digests, .. } => {
                 self.copy_requested(link, generation, &digests, replication);
@@ -113,7 +116,7 @@ impl Quorum {
         let remote = RemoteVoter { number, has_same_list, identity, is_active, knows };
         self.remote.insert(link, remote);
         if is_outgoing && is_active && self.is_current(number, identity) {
-            self.send_open_requests(number, link);
+            self.join_rounds(number, link);
         }
         self.correct(link, identities, replication);
         self.advance_voter(replication);

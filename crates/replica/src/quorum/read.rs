@@ -17,10 +17,11 @@ use std::time::Duration;
 
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
-use likewise_state::length::{Action, CausalLength};
+use likewise_state::length::CausalLength;
 use likewise_state::mistake;
 
 use crate::cluster::identities::VoterIdentity;
+use crate::cluster::member::LinkId;
 use crate::limits::{
     ROUND_DELAY, ROUND_ENTRIES_FIRST, ROUND_ENTRIES_MAX, ROUND_GRACE, ROUND_USERS_MAX, ROUNDS_MAX,
     ROUNDS_WITHOUT_DELAY, VOTER_RETRY_INTERVAL,
@@ -28,24 +29,23 @@ use crate::limits::{
 use crate::message::voter::{RoundId, VoterReply, VoterRequest};
 use crate::quorum::Quorum;
 use crate::quorum::exchange::RemoteVoter;
-use crate::quorum::write::Step;
+use crate::quorum::operations::Step;
 use crate::replication::Replication;
-use crate::request::id::RequestId;
-use crate::request::majority::{Agreed, Level, PostKey, WriteTarget};
+use crate::request::answer::Answer;
+use crate::request::error::RequestError;
+use crate::request::id::{Origin, RequestId};
+use crate::request::majority::{Agreed, Level, Operation, PostKey};
+use crate::request::write::Writes;
 
 /// The number of a read on this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct ReadId(u64);
 
-/// A client's request that waits for a read.
-pub(super) struct WaitingRead {
-    pub(super) request: RequestId,
-    /// Whose length is wanted.
-    pub(super) user: Option<String>,
-    /// Whether the list of users or of a group's choices is wanted. It comes from the state of this node.
-    pub(super) lists: bool,
-    /// What is to be written then, by a write without a target.
-    pub(super) action: Option<Action>,
+/// A client's request that waits for a read. The other fields are those of its [`Operation`].
+struct WaitingRead {
+    request: RequestId,
+    user: Option<String>,
+    lists: bool,
 }
 
 /// What a voter reports of a post: its digest, its count, and the lengths of the users that were asked about.
@@ -94,14 +94,29 @@ impl QuorumRead {
 }
 
 impl Quorum {
+    /// Begins the read of a client.
+    pub(crate) fn begin_read(
+        &mut self,
+        request: RequestId,
+        read: Operation,
+        timeout: Duration,
+        replication: &mut Replication,
+    ) -> Result<(), RequestError> {
+        self.admit(request, (read.level, timeout), Writes::default(), replication)?;
+        self.read(request, read, replication);
+        Ok(())
+    }
+
     /// Begins a read, or joins the one of the same post.
     pub(super) fn read(
         &mut self,
-        level: Level,
-        post: PostKey,
-        reader: WaitingRead,
+        request: RequestId,
+        read: Operation,
         replication: &mut Replication,
     ) {
+        let Operation { level, post, user, lists } = read;
+        mistake!("requests about one user read only one like" => let level = if user.is_some() && !lists { Level::Quorum } else { level });
+        let reader = WaitingRead { request, user, lists };
         // A read at the level `Quorum` is about the like of one user, so other readers of the post have no use for it.
         let is_shared = level == Level::Linearizable;
         let shared = self.shared_reads.get(&post).copied().filter(|_| is_shared);
@@ -110,7 +125,7 @@ impl Quorum {
             ReadId(self.last_read)
         });
         if let Some(pending) = self.operations.get_mut(&reader.request) {
-            pending.step = Step::Read(id);
+            pending.step = Some(Step::Read(id));
         }
         if let Some(read) = self.reads.get_mut(&id) {
             mistake!("readers join a round that has started" =>
@@ -189,25 +204,47 @@ impl Quorum {
         }
     }
 
-    /// Whether a reply has a length for each user that its round asks about.
-    pub(super) fn is_expected(&self, reply: &VoterReply) -> bool {
-        let VoterReply::State { id, lengths, .. } = reply else { return true };
-        let read = self.rounds.get(id).and_then(|read| self.reads.get(read));
-        read.is_none_or(|read| read.users.len() == lengths.len())
+    /// Sends a request to every voter that can be asked, this node included, except those that have replied. Returns
+    /// the voters that it went to.
+    fn send_to_voters(
+        &mut self,
+        request: &VoterRequest,
+        replied: &BTreeSet<usize>,
+        replication: &mut Replication,
+    ) -> BTreeSet<usize> {
+        let mut voters = self.reachable(replication);
+        voters.retain(|voter, _| !replied.contains(voter));
+        for &link in voters.values() {
+            self.outgoing.entry(link).or_default().requests.push(request.clone());
+        }
+        let mut voters: BTreeSet<usize> = voters.into_keys().collect();
+        let me = self.local.as_ref().map(|local| local.number);
+        if let Some(me) = me.filter(|me| self.is_active() && !replied.contains(me)) {
+            voters.insert(me);
+            self.execute(None, request.clone(), replication);
+        }
+        voters
     }
 
-    /// A voter has reported what it holds.
+    /// A voter with this number and identity has reported what it holds. A report that does not fit its round is dropped.
     pub(super) fn reported(
         &mut self,
-        round: RoundId,
-        voter: usize,
-        report: (VoterIdentity, VoterReport),
+        (voter, identity): (usize, VoterIdentity),
+        reply: VoterReply,
         replication: &mut Replication,
     ) {
-        let Some(&id) = self.rounds.get(&round) else { return };
-        let Some(read) = self.reads.get_mut(&id) else { return };
-        read.reports.insert(voter, report);
-        self.check_round(id, replication);
+        let VoterReply::State { id, digest, likes, lengths, entries } = reply else { return };
+        if !self.is_current(voter, identity) {
+            return;
+        }
+        if !entries.is_empty() && replication.takes_entries() {
+            replication.merge(&entries);
+        }
+        let Some(&id) = self.rounds.get(&id) else { return };
+        if let Some(read) = self.reads.get_mut(&id).filter(|it| it.users.len() == lengths.len()) {
+            read.reports.insert(voter, (identity, (digest, likes, lengths)));
+            self.check_round(id, replication);
+        }
     }
 
     /// Ends a round if its replies allow that.
@@ -311,28 +348,18 @@ impl Quorum {
         is_everywhere: bool,
         replication: &mut Replication,
     ) {
-        let WaitingRead { request, user, action, .. } = reader;
-        if let Some(pending) = self.operations.get_mut(&request) {
-            pending.rounds += agreed.rounds;
+        let WaitingRead { request, user, .. } = reader;
+        let Some(pending) = self.operations.get_mut(&request) else { return };
+        pending.rounds += agreed.rounds;
+        if !pending.is_reader {
+            return self.write_after_read(request, &agreed, is_everywhere, replication);
         }
-        let target = match (&user, action) {
-            (Some(user), Some(action)) => {
-                self.decide(request, post.like(user), action, Some(agreed.length), replication)
-            }
-            _ => Ok(agreed.length),
-        };
-        match (target, user) {
-            (Err(refusal), _) => self.finish(request, Err(refusal.into()), replication),
-            (Ok(length), Some(user)) if length != agreed.length || !is_everywhere => {
-                let is_change = action.is_some();
-                let target = WriteTarget { request, post: post.clone(), user, length, is_change };
-                self.write(target, replication);
-            }
-            _ => {
-                self.metrics.reads += 1;
-                self.finish(request, Ok(agreed), replication);
-            }
+        if let Some(user) = user.filter(|_| !is_everywhere) {
+            return self.write_back(request, post.like(&user), agreed.length, replication);
         }
+        self.operations.remove(&request);
+        self.metrics.reads += 1;
+        replication.answer(Origin::Client(request), Answer::Quorum(Ok(agreed)));
     }
 
     /// A majority has reported these lengths of one like. Unless all of them are the same, the largest one is written
@@ -350,7 +377,7 @@ impl Quorum {
         let is_everywhere = lengths.len() == 1;
         mistake!("the length of a like is not written back" => let is_everywhere = true);
         for reader in std::mem::take(&mut read.readers) {
-            let agreed = Agreed { rounds: 1, ..Agreed::on_length(length) };
+            let agreed = Agreed::on_length(length, 1);
             self.answer_reader(&post, reader, agreed, is_everywhere, replication);
         }
         self.end_read(id, replication);
@@ -435,10 +462,7 @@ impl Quorum {
     /// A's new identity before it replies, and the coordinator drops A's reply here.
     pub(super) fn drop_outdated_replies(&mut self) {
         mistake!("replies of replaced voters count" => return);
-        let Self { known, writes, reads, .. } = self;
-        for write in writes.values_mut() {
-            write.replies.retain(|&voter, identity| known.of(voter) == *identity);
-        }
+        let Self { known, reads, .. } = self;
         for read in reads.values_mut() {
             read.reports.retain(|&voter, (identity, _)| known.of(voter) == *identity);
             // What is left may be no majority, and the grace begins only after one.
@@ -446,18 +470,17 @@ impl Quorum {
         }
     }
 
-    /// Lets a voter that can be asked from now on take part in all open rounds.
-    pub(super) fn join_rounds(&mut self, voter: usize) -> Vec<VoterRequest> {
-        let mut requests = Vec::new();
+    /// Lets a voter that can be asked from now on take part in all open rounds, so that they need not wait for their retries.
+    pub(super) fn join_rounds(&mut self, voter: usize, link: LinkId) {
         for read in self.reads.values_mut() {
             if let Some((_, request)) = &read.request
                 && !read.reports.contains_key(&voter)
             {
-                requests.push(request.clone());
+                self.outgoing.entry(link).or_default().requests.push(request.clone());
+                self.metrics.retries += 1;
                 read.asked.insert(voter);
             }
         }
-        requests
     }
 
     /// Takes a request out of a read. Returns the voters that have reported.

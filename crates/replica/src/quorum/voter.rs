@@ -1,4 +1,4 @@
-//! The voter: merges what a coordinator sends, reports what it holds, and replies only with what is on its disk.
+//! The voter: reports what it holds, and replies only with what is on its disk.
 //!
 //! A voter that can't reply now says nothing. The coordinator asks again, or other voters are enough.
 
@@ -13,7 +13,6 @@ use crate::output::BatchId;
 use crate::quorum::Quorum;
 use crate::replication::Replication;
 use crate::replication::group_commit::Waiter;
-use crate::replication::write_pause::Paused;
 
 impl Quorum {
     /// A coordinator has sent requests.
@@ -42,9 +41,7 @@ impl Quorum {
             return;
         }
         match request {
-            VoterRequest::Merge { id, entries } => {
-                self.merge_or_wait(from, id, entries, replication);
-            }
+            VoterRequest::Merge { id, entries } => self.merge(from, id, &entries, replication),
             VoterRequest::Read { id, post, digest, pauses_writes, entries_max, users, entries } => {
                 if !replication.takes_entries() && !entries.is_empty() {
                     return;
@@ -83,32 +80,15 @@ impl Quorum {
         }
     }
 
-    /// Merges entries, once writes to their posts are not paused.
-    fn merge_or_wait(
-        &mut self,
-        from: Option<LinkId>,
-        round: RoundId,
-        entries: Delta,
-        replication: &mut Replication,
-    ) {
-        let slots = entries.entries().map(|(entry, _)| replication.state.slot_of(entry));
-        if !replication.pauses.covers_any(slots, replication.now()) {
-            self.merge(from, round, &entries, replication);
-        } else if replication.may_pause() {
-            let paused = Paused::Merge { from, round, entries };
-            replication.pauses.wait(paused);
-        }
-    }
-
-    /// Merges entries and confirms them, unless this node has stopped being an active voter during a write pause.
-    pub(crate) fn merge(
+    /// Merges entries and confirms them. Only a coordinator of release 0.10.0 asks for that.
+    fn merge(
         &mut self,
         from: Option<LinkId>,
         round: RoundId,
         entries: &Delta,
         replication: &mut Replication,
     ) {
-        if !self.is_active() || !replication.takes_entries() || replication.peers.votes.has_shards {
+        if !replication.takes_entries() {
             return;
         }
         replication.merge(entries);
@@ -164,7 +144,7 @@ impl Quorum {
         );
         match to {
             Some(link) => self.outgoing.entry(link).or_default().replies.push(reply),
-            None => self.count_reply(local.number, local.identity, reply, replication),
+            None => self.reported((local.number, local.identity), reply, replication),
         }
     }
 }

@@ -61,7 +61,9 @@ impl Replica {
             }
             // The next round of counting finds out where the slots are now.
             Origin::Count(request) => self.counted(request, Ok(Lookup::ReadHere)),
-            Origin::Client(_) | Origin::Part(_) => unreachable!("{origin:?} begins no long read"),
+            Origin::Client(_) | Origin::Part(_) | Origin::Coordinator(_) => {
+                unreachable!("{origin:?} begins no long read")
+            }
         }
     }
 }

@@ -6,30 +6,36 @@
 //! | one post of another shard | forward the write, together with those of other clients | `bundling` |
 //! | posts of several shards | merge or forward a part for each shard, all at once | `dividing` |
 //! | a user is cleared or erased in several shards | count the likes; divide; raise the floors that differ | `erasing` |
-//! | a like by majority | ask the voters | `majority` |
-//! | the unlike of a group by majority | read the choice from the voters; ask them to unlike it | `majority` |
-//! | a floor by majority | read the post from the voters; merge, and wait for the disk; have the voters confirm | `majority` |
+//! | a `quorum` or `linearizable` write | read from a majority; merge, and wait for a majority | [`crate::quorum`] |
 
 use likewise_state::slot::Slots;
 
 use crate::output::Output;
+use crate::quorum::Quorum;
 use crate::replica::Replica;
 use crate::replica::erasing::erased_user;
 use crate::replication::shared_batch::Merged;
 use crate::request::answer::Answer;
+use crate::request::error::RequestError;
 use crate::request::id::{Origin, RequestId};
 use crate::request::majority::Consistency;
 use crate::request::write::Writes;
 use crate::shards::forwarding::asking::Finished;
 
 impl Replica {
-    /// Begins writes that the request thread could not merge. Most writes arrive at [`Self::accept_merged`] instead.
+    /// Begins the writes of a client. Without voters, most writes arrive at [`Self::accept_merged`] instead.
     pub(super) fn write(&mut self, request: RequestId, writes: Writes) {
         if writes.is_click() {
             self.replication.client_clicked();
         }
         if let Consistency::Majority(level, timeout) = writes.consistency {
-            return self.write_by_majority(request, writes, level, timeout);
+            let begin = |quorum: &mut Quorum| {
+                quorum.begin_write(request, (level, timeout), writes, &mut self.replication)
+            };
+            if let Err(error) = self.role.quorum_mut().map_or(Err(RequestError::NoVoters), begin) {
+                self.replication.answer(Origin::Client(request), Answer::Write(Err(error)));
+            }
+            return;
         }
         // Without shards, there is no need to compute the slots of the posts.
         if self.directory.epoch().is_for_all() {
@@ -77,10 +83,12 @@ impl Replica {
             };
             match finished {
                 Finished::Answered(Origin::Client(request), answer) => {
-                    if !self.by_majority.contains_key(&request) {
-                        return Some(Output::Answer { request, answer });
-                    }
-                    self.majority_step_answered(request, answer);
+                    return Some(Output::Answer { request, answer });
+                }
+                Finished::Answered(Origin::Coordinator(request), Answer::Write(result)) => {
+                    self.with_quorum(|quorum, replication| {
+                        quorum.write_ended(request, result, replication)
+                    });
                 }
                 finished if self.role.forwarding().is_some() => self.shard_step_finished(finished),
                 _ => unreachable!("a node that forwards nothing has only clients"),

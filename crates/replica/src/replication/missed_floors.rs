@@ -4,16 +4,26 @@
 //! [reports](super::write_set) the floor of the reopening. This node merges that floor, and refuses the write. The retry of the
 //! client then has its effect.
 
+use likewise_state::entry::Entry;
 use likewise_state::floor::{Floor, FloorChange, is_closed};
 use likewise_state::state::State;
 
 use super::Replication;
 use super::pending_copies::FirstRun;
+use crate::request::majority::Consistency;
 use crate::request::write::{Outcome, Refusal, Write, Written};
 
 impl Replication {
     /// Refuses each change of a floor whose wish the state does not meet, unless a later write at this node explains that.
-    pub(super) fn refuse_missed_floors(&self, first_run: &FirstRun, outcomes: &mut [Outcome]) {
+    ///
+    /// The target of a `quorum` write gets the present value instead, from which the coordinator sees a missed floor.
+    pub(super) fn review_outcomes(&self, first_run: &FirstRun, outcomes: &mut [Outcome]) {
+        if first_run.writes.consistency != Consistency::Local
+            && let (Write::Entry(Entry::Like(like), _), [Ok(written)]) =
+                (first_run.writes.only(), &mut *outcomes)
+        {
+            written.value = self.state.value(like);
+        }
         if !first_run.writes.concerns_floors() {
             return;
         }

@@ -51,7 +51,7 @@ pub(crate) struct PendingCopies {
 #[derive(Debug)]
 pub(crate) struct Unconfirmed {
     pub(super) write_set: WriteSet,
-    /// The slots whose voters must confirm the writes. It is empty at a node that counts no voters.
+    /// The slots whose voters must confirm the writes.
     pub(super) slots: Slots,
     /// `None` after a [redo](super::redo), because no click runs a third time.
     pub(super) first_run: Option<FirstRun>,
@@ -88,6 +88,11 @@ impl PendingCopies {
     #[inline]
     pub(super) fn first(&self) -> Option<&PendingRequest> {
         self.requests.front()
+    }
+
+    /// The request of this origin. O(requests).
+    pub(super) fn find(&mut self, origin: Origin) -> Option<&mut PendingRequest> {
+        self.requests.iter_mut().find(|request| request.origin == origin)
     }
 
     /// How many requests wait.

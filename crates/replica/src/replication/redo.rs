@@ -28,6 +28,8 @@
 //! The last condition is only for a plain click whose wish is not met. A write with `seen` keeps its target, and a click whose
 //! wish is met changes nothing. These two run again only so that their answers show the merged state.
 //!
+//! A [`quorum` write](crate::quorum) arrives here as an entry, which is no click and never runs again.
+//!
 //! Under the same conditions, a vote that has won a [tie](super::ties) is *lifted* to the next round. Otherwise that vote
 //! keeps its outcome, because its wish is met.
 
@@ -85,7 +87,7 @@ impl Replication {
     pub(super) fn redo(&mut self, request: PendingRequest, answered: &Slots) {
         let PendingRequest { origin, mut outcomes, first_run, .. } = request;
         let first_run = first_run.expect("only a first run takes reports");
-        self.refuse_missed_floors(&first_run, &mut outcomes);
+        self.review_outcomes(&first_run, &mut outcomes);
         let mut again = first_run.writes.without_writes();
         let mut redone = Vec::new();
         let may_change = self.may_change_likes(&first_run);

@@ -6,36 +6,11 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use likewise_state::delta::Delta;
 use likewise_state::slot::SLOTS;
 
-use crate::cluster::member::LinkId;
 use crate::limits::{WRITE_PAUSE, WRITE_PAUSE_INTERVAL};
-use crate::message::voter::RoundId;
 use crate::request::id::Origin;
-use crate::request::majority::WriteTarget;
 use crate::request::write::Writes;
-
-/// A write that waits for a pause to end.
-pub(crate) enum Paused {
-    /// Writes of a client.
-    Client(Origin, Writes),
-    /// A write of this node as coordinator.
-    Target(WriteTarget),
-    /// A coordinator wants entries merged. Without a link, the coordinator is this node.
-    Merge { from: Option<LinkId>, round: RoundId, entries: Delta },
-}
-
-impl Paused {
-    /// About how many bytes the write takes.
-    fn bytes(&self) -> usize {
-        match self {
-            Self::Client(_, writes) => writes.bytes(),
-            Self::Target(target) => target.user.len(),
-            Self::Merge { entries, .. } => entries.as_bytes().len(),
-        }
-    }
-}
 
 /// The pauses of a node, and the writes that wait for them.
 pub(crate) struct WritePauses {
@@ -45,7 +20,7 @@ pub(crate) struct WritePauses {
     next: Box<[Duration; SLOTS]>,
     /// The ends of all pauses with their slots, oldest first: all pauses are equally long.
     ends: VecDeque<(Duration, usize)>,
-    waiting: VecDeque<Paused>,
+    waiting: VecDeque<(Origin, Writes)>,
     waiting_bytes: usize,
     begun: u64,
     delayed: u64,
@@ -91,7 +66,7 @@ impl WritePauses {
     }
 
     /// Whether writes to a slot are paused.
-    pub(crate) fn covers(&self, slot: usize, now: Duration) -> bool {
+    fn covers(&self, slot: usize, now: Duration) -> bool {
         now < self.until[slot]
     }
 
@@ -101,10 +76,10 @@ impl WritePauses {
     }
 
     /// Lets a write wait.
-    pub(crate) fn wait(&mut self, paused: Paused) {
+    pub(crate) fn wait(&mut self, origin: Origin, writes: Writes) {
         self.delayed += 1;
-        self.waiting_bytes += paused.bytes();
-        self.waiting.push_back(paused);
+        self.waiting_bytes += writes.bytes();
+        self.waiting.push_back((origin, writes));
     }
 
     /// How many writes wait, and how many bytes they take.
@@ -119,7 +94,7 @@ impl WritePauses {
 
     /// The writes that go on because a pause has ended: all that wait. A write that waited for one pause and then
     /// for another could wait forever.
-    pub(crate) fn take_resumed(&mut self, now: Duration) -> VecDeque<Paused> {
+    pub(crate) fn take_resumed(&mut self, now: Duration) -> VecDeque<(Origin, Writes)> {
         let before = self.ends.len();
         while self.ends.front().is_some_and(|&(end, _)| end <= now) {
             self.ends.pop_front();
@@ -166,12 +141,12 @@ mod tests {
         let (mut pauses, ms) = (WritePauses::default(), Duration::from_millis);
         pauses.begin(HOT, ms(0));
         pauses.begin(8, ms(3));
-        pauses.wait(Paused::Client(CLIENT, Writes::default()));
+        pauses.wait(CLIENT, Writes::default());
         assert!(pauses.take_resumed(ms(4)).is_empty());
         assert_eq!(pauses.next_deadline(), Some(ms(5)));
         assert_eq!(pauses.take_resumed(ms(5)).len(), 1);
         assert_eq!((pauses.waiting(), pauses.next_deadline()), ((0, 0), Some(ms(8))));
-        pauses.wait(Paused::Client(CLIENT, Writes::default()));
+        pauses.wait(CLIENT, Writes::default());
         pauses.end(8, ms(6));
         assert_eq!(pauses.take_resumed(ms(6)).len(), 1);
         assert!(pauses.is_empty());

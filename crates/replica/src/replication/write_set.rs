@@ -77,6 +77,7 @@ fn add_deciding_entries(entry: Entry<'_>, state: &State, write_set: &mut WriteSe
 /// entries, one for each vote, could end up in different frames. Between those frames, the peer would show no vote.
 fn entry_of(like: Like<'_>, state: &State) -> Delta {
     let mut entry = state.rival_entry(like);
+    mistake!("voters confirm a displaced choice without its winner" => entry = Delta::default());
     if entry.is_empty() {
         let value = state.value(like);
         if value.length() > state.floors_of(like).length() {

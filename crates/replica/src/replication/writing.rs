@@ -4,12 +4,14 @@
 //! |---|---|
 //! | 1. Refuse the request if the disk can't write, if too few zones or voters are reachable, or if the queues are full. | `admit` |
 //! | 2. Merge the writes. Each change goes into the next *batch*, which the journal writes as one record, and into the [outbox](super::outbox) of each peer. | `write` |
-//! | 3. Let the client wait for that batch. With `min_copies` above 1, also queue the entries of the request, its [write set](super::write_set), for the peers. | `wait_for_disk` |
-//! | 4. With `min_copies` above 1, answer when enough zones and voters have acknowledged the write set, or when the time is up. If a peer knew a newer click, first [redo](super::redo) the request. | `answer_copied` |
+//! | 3. Let the client wait for that batch, and queue the entries of the request, its [write set](super::write_set), for the peers. | `wait_for_disk` |
+//! | 4. Answer when a majority of the voters and enough zones have acknowledged the write set, or when the time is up. If a peer knew a newer click, first [redo](super::redo) the request. | `answer_copied` |
 //!
-//! Most requests take a shortcut. The server's thread that handles the request, the *request thread*, admits and merges
-//! the writes [by itself](super::shared_batch). The replica then adds the changes to the outboxes in `fill_outboxes`,
-//! and goes on with step 3 in `accept_merged`.
+//! With one copy, only a [`quorum` write](crate::quorum) has a write set. Any other write is answered when its batch is durable.
+//!
+//! A node without voters, such as a single node, takes a shortcut. The server's thread that handles the request, the *request
+//! thread*, admits and merges the writes [by itself](super::shared_batch). The replica then adds the changes to the outboxes
+//! in `fill_outboxes`, and goes on with step 3 in `accept_merged`.
 //!
 //! The outboxes give every write its further copies, in the background. The client waits for a copy only in step 4.
 //!
@@ -17,13 +19,12 @@
 //! simulator finds the bug. In a shipped build, `mistake!("name" => ...)` is nothing, and `mistake!("name")` is
 //! `false`.
 
-use likewise_state::entry::Entry;
+use std::collections::BTreeSet;
+
 use likewise_state::floor::Floor;
-use likewise_state::id::Like;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
 use likewise_state::state::entry_ref::EntryRef;
-use likewise_state::value::Value;
 
 use super::Replication;
 use super::group_commit::Waiter;
@@ -31,15 +32,14 @@ use super::outbox::Source;
 use super::pending_copies::{PendingRequest, Unconfirmed};
 use super::shared_batch::Merged;
 use super::ties::mark_ties;
-use super::write_pause::Paused;
 use super::write_set::write_set_of;
 use crate::cluster::copies::Shortage;
 use crate::limits::{COPIES_TIMEOUT, FIRST_SEARCH_STEP, WRITES_MAX};
 use crate::request::answer::Answer;
 use crate::request::error::RequestError;
-use crate::request::id::Origin;
-use crate::request::trace::TraceContext;
-use crate::request::write::{Refusal, Write, Writes};
+use crate::request::id::{Origin, RequestId};
+use crate::request::majority::Consistency;
+use crate::request::write::{Outcome, Refusal, Write, Writes};
 
 impl Replication {
     /// Writes the request of a client, or delays the request while a [write pause](super::write_pause) covers one of
@@ -50,19 +50,14 @@ impl Replication {
     pub(crate) fn write_or_wait(&mut self, origin: Origin, writes: Writes) {
         assert!(writes.len() <= WRITES_MAX, "a request of {} writes", writes.len());
         let slots = writes.iter().map(|write| self.state.slot_of(write.entry()));
+        let (count, bytes) = self.pauses.waiting();
         if !self.pauses.covers_any(slots, self.now()) {
             self.write(origin, writes);
-        } else if self.may_pause() {
-            self.pauses.wait(Paused::Client(origin, writes));
+        } else if count < self.bounds().batch_requests && bytes < self.bounds().batch_bytes {
+            self.pauses.wait(origin, writes);
         } else {
             self.answer(origin, Answer::Write(Err(RequestError::Overloaded)));
         }
-    }
-
-    /// Whether another write may wait for a pause to end.
-    pub(crate) fn may_pause(&self) -> bool {
-        let (count, bytes) = self.pauses.waiting();
-        count < self.bounds().batch_requests && bytes < self.bounds().batch_bytes
     }
 
     /// Merges the writes of a client, and lets the client wait until they are durable.
@@ -93,7 +88,10 @@ impl Replication {
     pub(super) fn merge_writes(&mut self, writes: &Writes) -> (Merged, Option<EntryRef>) {
         let state = self.state.clone();
         let memory = self.runtime.memory;
-        let needs_copies = self.peers.counts_voters() && !mistake!("one disk is enough");
+        let is_by_majority = writes.consistency != Consistency::Local
+            && !mistake!("a quorum write needs no write set");
+        let needs_copies =
+            is_by_majority || self.peers.counts_voters() && !mistake!("one disk is enough");
         // The write set of an erasure leaves only after the sweep, and no write set has a trace context.
         let is_in_write_set = needs_copies && !writes.concerns_floors() && writes.trace.is_none();
         let source = if is_in_write_set { Source::WriteSet } else { Source::Other };
@@ -105,24 +103,16 @@ impl Replication {
         // A restored backup can bring the floor of a user without the user's id. The state must then search for that
         // user, to drop the user's likes. Usually there is no such floor, and this call returns at once.
         state.begin_erased_user_search(FIRST_SEARCH_STEP);
-        let unconfirmed = needs_copies.then(|| {
-            let write_set = write_set_of(writes, &outcomes, &state);
-            Box::new(Unconfirmed {
-                write_set,
-                slots: self.slots_to_confirm(writes),
-                first_run: None,
-            })
-        });
+        let unconfirmed = needs_copies.then(|| self.unconfirmed(writes, &outcomes));
         let batch = self.commit.next();
         (Merged { outcomes, trace, batch, unconfirmed, division: None }, last_changed)
     }
 
-    /// The slots whose voters must confirm these writes. The floor of a user concerns all slots that this node serves.
-    fn slots_to_confirm(&self, writes: &Writes) -> Slots {
-        if !self.peers.counts_voters() {
-            return Slots::NONE;
-        }
-        writes.slots(&self.state, &self.health.serving.slots)
+    /// What the voters must confirm of these writes. The floor of a user concerns all slots that this node serves.
+    fn unconfirmed(&self, writes: &Writes, outcomes: &[Outcome]) -> Box<Unconfirmed> {
+        let write_set = write_set_of(writes, outcomes, &self.state);
+        let slots = writes.slots(&self.state, &self.health.serving.slots);
+        Box::new(Unconfirmed { write_set, slots, first_run: None })
     }
 
     /// Whether the last write erases a user whose likes are not all gone yet.
@@ -143,20 +133,26 @@ impl Replication {
         let bounds = self.bounds();
         // A request without writes is a *barrier*: its answer says that all earlier changes are durable. A barrier is
         // admitted even while too few zones are reachable, because snapshots and the change feed depend on barriers.
-        if !writes.is_empty() {
+        // A write of the coordinator waits for its voters as long as its client has chosen.
+        if !writes.is_empty()
+            && writes.consistency == Consistency::Local
+            && self.peers.counts_voters()
+        {
             if let Some(shortage) = self.health.copy_status.shortage() {
                 return Err(RequestError::TooFewCopies(shortage));
             }
             // Usually a majority confirms all slots of this node, and then the slots of the writes don't matter.
-            let votes = &self.peers.votes;
-            if !votes.reach(&self.health.serving.slots)
-                && !votes.admit(&self.slots_to_confirm(writes), self.now())
+            let (votes, serving) = (&self.peers.votes, &self.health.serving.slots);
+            if !votes.reach(serving)
+                && !votes.admit(&writes.slots(&self.state, serving), self.now())
             {
                 return Err(RequestError::TooFewCopies(Shortage::Moving));
             }
-            if self.pending_copies.is_full(bounds) {
-                return Err(RequestError::Overloaded);
-            }
+        }
+        let waits_for_copies =
+            self.peers.counts_voters() || writes.consistency != Consistency::Local;
+        if !writes.is_empty() && waits_for_copies && self.pending_copies.is_full(bounds) {
+            return Err(RequestError::Overloaded);
         }
         let is_full = self.commit.bytes() + writes.bytes() > bounds.batch_bytes;
         if is_full || self.commit.waiting() + self.sweeping.waiting() >= bounds.batch_requests {
@@ -258,8 +254,23 @@ impl Replication {
             if !has_copies && is_writable && self.now() < first.deadline {
                 return;
             }
-            let PendingRequest { origin, outcomes, .. } =
+            let PendingRequest { origin, mut outcomes, first_run, .. } =
                 self.pending_copies.pop().expect("the queue has a first request");
+            // The timeout of a `quorum` write may be longer. Such a write goes to the end of the queue, and holds nothing up.
+            if let (Origin::Coordinator(_), Some(first_run)) = (origin, first_run)
+                && !has_copies
+                && is_writable
+            {
+                self.review_outcomes(&first_run, &mut outcomes);
+                let mut unconfirmed = self.unconfirmed(&first_run.writes, &outcomes);
+                unconfirmed.first_run = Some(first_run);
+                let (unconfirmed, batch) = (Some(unconfirmed), self.commit.next());
+                self.wait_for_disk(
+                    origin,
+                    Merged { outcomes, trace: None, batch, unconfirmed, division: None },
+                );
+                continue;
+            }
             mistake!("a write without copies is acknowledged at its deadline" => let has_copies = is_durable);
             // After an error the write stays merged, and still spreads. So each error says that the outcome is unknown.
             let answer = match (has_copies, is_writable) {
@@ -282,19 +293,11 @@ impl Replication {
         }
     }
 
-    /// Raises a like to the value that a [quorum write](crate::quorum) has chosen for a client of this node.
-    pub(crate) fn write_target(
-        &mut self,
-        like: Like<'_>,
-        target: Value,
-        trace: Option<TraceContext>,
-    ) {
-        let state = self.state.clone();
-        let on_change = |entry: Entry<'_>, value, entry_ref| {
-            self.changed(entry, value, entry_ref, Source::Other)
-        };
-        if state.merge_entry(like.into(), target, on_change).changed() {
-            trace.into_iter().for_each(|context| self.peers.receivers.trace(context));
-        }
+    /// Lets the write of a `quorum` request end at its next deadline, because the client has been told that the time is up.
+    /// Returns the numbers of the voters that have confirmed the write, or `None` if its write set does not wait yet.
+    pub(crate) fn abandon_write(&mut self, request: RequestId) -> Option<BTreeSet<usize>> {
+        let pending = self.pending_copies.find(Origin::Coordinator(request))?;
+        pending.first_run = None;
+        Some(self.peers.confirming_voters(pending.end, self.commit.is_durable(pending.batch)))
     }
 }

@@ -14,6 +14,8 @@ pub(crate) enum Origin {
     Forwarded(ForwardedId),
     /// The replica itself, which has divided the writes of a client between shards.
     Part(PartId),
+    /// The replica itself, which has decided what to write for the `quorum` or `linearizable` request of this client.
+    Coordinator(RequestId),
     /// The replica itself, which counts the likes of a user before it erases them for this client.
     Count(RequestId),
 }

@@ -2,16 +2,11 @@
 
 use std::time::Duration;
 
-use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::kinds::PostKinds;
-use likewise_state::length::{Action, CausalLength};
+use likewise_state::length::CausalLength;
 use likewise_state::listing::Listing;
-use likewise_state::value::Time;
-
-use crate::request::id::RequestId;
-use crate::request::trace::TraceContext;
 
 /// Where writes must be durable before their client is answered.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -64,76 +59,41 @@ impl PostKey {
     }
 }
 
-/// A request of a client to the voters.
+/// A read from the voters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Operation {
     pub(crate) level: Level,
     pub(crate) post: PostKey,
-    pub(crate) kind: OperationKind,
-    pub(crate) now: Option<Time>,
-    pub(crate) trace: Option<TraceContext>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum OperationKind {
-    Write { user: String, action: Action, seen: Option<CausalLength> },
-    Read { user: Option<String>, lists: bool },
-    Confirm(Delta),
+    /// Whose length is wanted.
+    pub(crate) user: Option<String>,
+    /// Whether the list of users or of a group's choices is wanted. It comes from the state of the coordinator.
+    pub(crate) lists: bool,
 }
 
 impl Operation {
-    /// Likes or unlikes. With `seen` it takes one round trip to a majority.
-    pub(crate) fn write(
-        level: Level,
-        like: Like<'_>,
-        action: Action,
-        seen: Option<CausalLength>,
-    ) -> Self {
-        let user = like.user.as_str().to_owned();
-        let post = PostKey::new(like.post, like.kind);
-        Self::new(level, post, OperationKind::Write { user, action, seen })
-    }
-
-    /// Makes sure that a majority has these entries, which are about a post or a user that was cleared or deleted here.
-    pub(crate) fn confirm(entries: Delta) -> Self {
-        let post = PostKey::new(PostId::ALL, Kind::LIKE);
-        Self::new(Level::Linearizable, post, OperationKind::Confirm(entries))
-    }
-
     /// Reads whether a user likes a post.
     #[must_use]
     pub fn length(level: Level, like: Like<'_>) -> Self {
-        let user = Some(like.user.as_str().to_owned());
-        let post = PostKey::new(like.post, like.kind);
-        Self::new(level, post, OperationKind::Read { user, lists: false })
+        Self { level, ..Self::count(like.post, like.kind, Some(like.user)) }
     }
 
     /// Reads how many users like a post, and whether `user` does. Always linearizable.
     #[must_use]
     pub fn count(post: PostId<'_>, kind: Kind<'_>, user: Option<UserId<'_>>) -> Self {
         let user = user.map(|user| user.as_str().to_owned());
-        Self::on_post(post, kind, OperationKind::Read { user, lists: false })
+        Self { level: Level::Linearizable, post: PostKey::new(post, kind), user, lists: false }
     }
 
     /// Reads who likes a post. Always linearizable.
     #[must_use]
     pub fn list(post: PostId<'_>, kind: Kind<'_>) -> Self {
-        Self::on_post(post, kind, OperationKind::Read { user: None, lists: true })
+        Self::group(post, kind, None)
     }
 
     /// Reads the choices of a group, with those of `user`. Always linearizable.
     #[must_use]
     pub fn group(post: PostId<'_>, group: Kind<'_>, user: Option<UserId<'_>>) -> Self {
-        let user = user.map(|user| user.as_str().to_owned());
-        Self::on_post(post, group, OperationKind::Read { user, lists: true })
-    }
-
-    fn on_post(post: PostId<'_>, kind: Kind<'_>, operation: OperationKind) -> Self {
-        Self::new(Level::Linearizable, PostKey::new(post, kind), operation)
-    }
-
-    const fn new(level: Level, post: PostKey, kind: OperationKind) -> Self {
-        Self { level, post, kind, now: None, trace: None }
+        Self { lists: true, ..Self::count(post, group, user) }
     }
 
     /// How much its answer promises.
@@ -141,29 +101,12 @@ impl Operation {
     pub const fn level(&self) -> Level {
         self.level
     }
-
-    /// The same, as part of a trace.
-    #[must_use]
-    pub fn traced(mut self, context: TraceContext) -> Self {
-        self.trace = Some(context);
-        self
-    }
-}
-
-/// A like, and the length that the voters are to raise it to.
-pub(crate) struct WriteTarget {
-    pub(crate) request: RequestId,
-    pub(crate) post: PostKey,
-    pub(crate) user: String,
-    pub(crate) length: CausalLength,
-    /// Whether the client wants to change something. A reader writes back what is there already.
-    pub(crate) is_change: bool,
 }
 
 /// What a majority of the voters has agreed on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Agreed {
-    /// The length of the like that was read, or that a write has raised it to. It may be larger by now.
+    /// The length of the like that was read. It may be larger by now.
     pub length: CausalLength,
     /// How many users like the post. Set by reads at [`Level::Linearizable`].
     pub likes: u64,
@@ -179,8 +122,8 @@ pub struct Agreed {
 
 impl Agreed {
     /// An agreement on the length of one like, and on nothing else.
-    pub(crate) fn on_length(length: CausalLength) -> Self {
-        Self { length, likes: 0, digest: Digest::default(), listing: None, kinds: None, rounds: 0 }
+    pub(crate) fn on_length(length: CausalLength, rounds: u32) -> Self {
+        Self { length, likes: 0, digest: Digest::default(), listing: None, kinds: None, rounds }
     }
 }
 

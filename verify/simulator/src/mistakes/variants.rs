@@ -36,10 +36,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "--without weak-disks,padding,link-spare,clients-of-votes",
     ),
     (
-        "a write by majority needs no copies",
-        "--only 0,2,3,4,5,6,8,9,10,11,12,13,14,15,16,17,18,19 --without clears,all-but-one-client",
-    ),
-    (
         "a snapshot does not sync the journal",
         "--without last-move,tail,machines-without-a-vote,loss",
     ),

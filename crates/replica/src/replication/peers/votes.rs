@@ -44,8 +44,8 @@ pub(crate) struct Votes {
     reachable: Slots,
     /// The slots that a voter has just stopped confirming, and until when their writes may wait for the next electorate.
     changing_hands: (Slots, Duration),
-    /// Whether any majority of the voters is in enough zones, so that other peers need no write sets.
-    pub(super) cover_zones: bool,
+    /// Whether a majority of the voters may be in too few zones, so that other peers need the write sets too.
+    pub(super) need_other_zones: bool,
     /// Whether the cluster has several shards, or has had them.
     pub(crate) has_shards: bool,
     /// Whether this node has had its whole vote since its start.
@@ -85,7 +85,7 @@ pub(crate) struct Electorate {
     /// The latest identities that any of these voters has told.
     pub(crate) known: VoterIdentities,
     /// Sorted by number. A voter has a vote on each of its links.
-    votes: Vec<Vote>,
+    pub(super) votes: Vec<Vote>,
     /// The slots that any of these voters confirms.
     pub(crate) slots: Slots,
 }
@@ -96,7 +96,7 @@ pub(crate) struct Vote {
     /// The link on which the voter has said so. `None` for this node.
     pub(crate) link: Option<LinkId>,
     pub(crate) node: NodeId,
-    number: usize,
+    pub(super) number: usize,
     identity: VoterIdentity,
     /// The slots that it confirms.
     pub(crate) slots: Slots,
@@ -296,7 +296,9 @@ impl Peers {
         electorates[0].votes.extend(self.own_vote(own));
         for (&id, link) in &self.links {
             let vote = vote_of_peer(own, &electorates, id, link);
-            let vote = vote.filter(|_| link.peer.copies.storage == Storage::SyncedDisk);
+            let vote = vote.filter(|_| {
+                link.peer.copies.storage == Storage::SyncedDisk || !self.counts_voters()
+            });
             let receiver = self.receivers.get_mut(&link.peer.node);
             if let Some(receiver) = receiver.filter(|receiver| receiver.link == id) {
                 receiver.write_sets.set_vote(vote.map(|(_, vote)| vote));
@@ -333,7 +335,7 @@ impl Peers {
         let identity = identities.of(number);
         let slots = Slots::ALL - self.votes.withheld;
         let vote = Vote { link: None, node: identity.node, number, identity, slots };
-        (self.copy_settings.storage == Storage::SyncedDisk).then_some(vote)
+        Some(vote)
     }
 
     /// Counts the voters that would get a write of this node now. `None` if this node counts no voters.
@@ -359,7 +361,7 @@ impl Peers {
 
         let votes = &mut self.votes;
         votes.reachable = slots;
-        votes.cover_zones = has_own_zones && majority >= self.copy_settings.min_copies;
+        votes.need_other_zones = !has_own_zones || majority < self.copy_settings.min_copies;
         votes.has_voted |= votes.is_active() && votes.own_slots().includes(&due);
         let lacks_own_vote = votes.own_number().is_some() && !votes.has_voted;
         Some(VoterCount { reachable, majority, lacks_own_vote })

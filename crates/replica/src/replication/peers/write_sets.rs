@@ -13,7 +13,7 @@
 //! catching up counts the arriving entries until it has as many as repair has announced. It would count the entries of
 //! write sets too, and so believe too early that it has caught up.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -87,7 +87,7 @@ impl Receiver {
         let has_unsent = pending.len() > 0 && *sent < pending.end();
         let is_needed = match vote {
             Some(vote) => self.is_same_shard || vote.slots.intersects(pending.slots()),
-            None => self.is_same_shard && !votes.cover_zones,
+            None => self.is_same_shard && votes.need_other_zones,
         };
         if !has_unsent || !is_needed || !self.outbox.may_send() {
             return None;
@@ -111,13 +111,22 @@ impl Peers {
     /// Whether enough zones have the pieces before `end`, and enough voters of these slots. This node is counted, so the
     /// caller must check that the writes are on this node's disk.
     pub(crate) fn has_enough_copies(&self, end: u64, slots: &Slots) -> bool {
-        let has_confirmed = |vote: &Vote| {
-            let is_confirmed =
-                |peer: &Receiver| Some(peer.link) == vote.link && peer.write_sets.confirmed >= end;
-            vote.link.is_none() || self.receivers.get(&vote.node).is_some_and(is_confirmed)
-        };
-        let needs_voters = self.counts_voters() && !mistake!("a write needs no voters");
-        self.has_enough_zones(end) && (!needs_voters || self.votes.carry(*slots, has_confirmed))
+        let has_majority = self.votes.carry(*slots, |vote| self.has_confirmed(vote, end));
+        (has_majority || mistake!("a write needs no voters"))
+            && (!self.counts_voters() || self.has_enough_zones(end))
+    }
+
+    /// The numbers of the voters of this shard that have the pieces before `end`. This node has them if they `are_durable`.
+    pub(crate) fn confirming_voters(&self, end: u64, are_durable: bool) -> BTreeSet<usize> {
+        let has_them =
+            |vote: &&Vote| self.has_confirmed(vote, end) && (are_durable || vote.link.is_some());
+        self.votes.electorates()[0].votes.iter().filter(has_them).map(|vote| vote.number).collect()
+    }
+
+    fn has_confirmed(&self, vote: &Vote, end: u64) -> bool {
+        let is_confirmed =
+            |peer: &Receiver| Some(peer.link) == vote.link && peer.write_sets.confirmed >= end;
+        vote.link.is_none() || self.receivers.get(&vote.node).is_some_and(is_confirmed)
     }
 
     fn has_enough_zones(&self, end: u64) -> bool {
