@@ -39,7 +39,6 @@ use likewise_replica::cluster::shard::{OwnShard, Shard};
 use likewise_replica::cluster::start::Start;
 use likewise_replica::input::Input;
 use likewise_replica::membership::Member;
-use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::quorum::status::QuorumStatus;
 use likewise_replica::replica::Replica;
 use likewise_replica::replication::peers::{OwnChanges, PeerStatus, RepairMetrics};
@@ -53,6 +52,7 @@ use likewise_replica::request::write::Writes;
 use likewise_replica::shards::forwarding::{Question, ShardStatus, is_read_or_reply};
 use likewise_replica::shards::moving::placement::Saved;
 use likewise_replica::shards::moving::status::MoveStatus;
+use likewise_replica::voters::VotersConfig;
 use likewise_state::id::UserId;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
@@ -160,7 +160,7 @@ pub struct Role {
     /// The placement that the node has saved.
     pub placement: Option<Box<Saved>>,
     /// `None` if the node has no list of voters.
-    pub voting: Option<QuorumConfig>,
+    pub voting: Option<VotersConfig>,
 }
 
 impl Role {
@@ -172,8 +172,8 @@ impl Role {
     }
 }
 
-impl From<Option<QuorumConfig>> for Role {
-    fn from(voting: Option<QuorumConfig>) -> Self {
+impl From<Option<VotersConfig>> for Role {
+    fn from(voting: Option<VotersConfig>) -> Self {
         Self { voting, ..Self::default() }
     }
 }

@@ -8,8 +8,7 @@
 //! | [`health`] | whether the likes of a node are current |
 //! | [`start`] | the facts with which a node starts |
 //! | [`directory`] | which slots this node answers for, as request threads see it |
-//! | [`voters`], [`identities`] | the nodes that confirm writes and answer quorum requests, and which node is which voter |
-//! | [`noted_lists`] | which changes of the list of voters are safe |
+//! | [`voters`], [`identities`] | the list of voters, and which node is which voter; [`crate::voters`] has their rules |
 
 pub mod copies;
 pub mod health;
@@ -19,4 +18,3 @@ pub mod shard;
 pub mod directory;
 pub mod voters;
 pub mod identities;
-pub mod noted_lists;

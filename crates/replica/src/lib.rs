@@ -28,17 +28,17 @@
 //!
 //! A client is answered when its write is durable. While the disk is busy with one batch, the next one fills.
 //!
-//! Merging takes most of the time. So the server's thread that handles a request, the *request thread*, usually merges
-//! the writes itself, with the [`SharedBatch`](replication::shared_batch::SharedBatch) of the replica. The node then
-//! passes in `Merged` instead of `Write`. A node that has voters or waits for copies does not take this shortcut.
+//! In a cluster, the answer also waits until a majority of the [`voters`] has the write on disk, unless the cluster runs with
+//! [one copy](cluster::copies).
+//!
+//! A node without voters takes a shortcut, because merging takes most of the time. The server's thread that handles a request, the
+//! *request thread*, merges the writes itself, with the [`SharedBatch`](replication::shared_batch::SharedBatch) of the replica.
+//! The node then passes in `Merged` instead of `Write`.
 //!
 //! Meanwhile the change goes into the outbox of each peer, and reaches the peer within milliseconds. That is one hop: the
 //! node that took the write sends it to all other nodes that hold the post. If a peer misses changes, because it was
 //! down, slow or new, anti-entropy repair finds them by comparing digests. Only while a slot moves do nodes also relay
 //! the changes of other nodes.
-//!
-//! By default the client does not wait for any peer. With [`min_copies`](cluster::copies) above 1, the answer also waits
-//! until peers in enough zones have the write on disk.
 //!
 //! # The parts
 //!
@@ -53,8 +53,9 @@
 //! | [`message`] | what replicas say to each other |
 //! | [`output`] | what the replica asks its node to do |
 //! | [`membership`] | which nodes are alive (SWIM); the node runs it beside the replica |
+//! | [`voters`] | whose confirmation counts, when an empty voter may confirm, and whether the list of voters may change |
 //! | [`replication`] | merges writes, makes them durable in batches, sends them to peers, and repairs what peers have missed |
-//! | [`quorum`] | linearizable requests without consensus, in a cluster with voters |
+//! | [`quorum`] | the optional levels `quorum` and `linearizable`, without consensus |
 //! | [`shards`] | forwards requests to other shards, and moves slots between shards |
 //! | [`input`] | what the node tells the replica |
 //! | [`replica`] | hands each input to the part that it is for |
@@ -65,6 +66,7 @@ pub mod request;
 pub mod message;
 pub mod output;
 pub mod membership;
+pub mod voters;
 pub mod replication;
 pub mod quorum;
 pub mod shards;

@@ -28,7 +28,7 @@ pub enum Output {
         /// The likes that floors of this batch, or of earlier ones, have removed.
         removals: Removals,
         /// The voter identities that replace the saved ones once the delta is durable. The next start needs them: see
-        /// [`QuorumConfig::persisted`](crate::quorum::QuorumConfig::persisted). Only set for a voter, and when they
+        /// [`VotersConfig::persisted`](crate::voters::VotersConfig::persisted). Only set for a voter, and when they
         /// have changed.
         identities: Option<Vec<u8>>,
         /// The placement that replaces the saved one, once this batch and all earlier batches are synced.

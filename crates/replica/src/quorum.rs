@@ -30,62 +30,42 @@
 //! largest length that a majority reports. If some of these voters lack that length, the coordinator writes it to a majority
 //! before it answers. Otherwise a later reader could ask another majority, and find a smaller length.
 //!
-//! Which nodes are alive plays no part in any of this, and neither do clocks. They only decide when to retry, when to
-//! give up, and for how long a restarted voter doubts its own data (see `local_voter`).
+//! Which nodes are alive plays no part in any of this, and neither do clocks. They only decide when to retry, and when to give up.
 //!
 //! Sources: J. Skrzypczak, F. Schintke and T. Schuett, "Linearizable State Machine Replication of State-Based
 //! CRDTs without Logs", PODC 2019; H. Attiya, A. Bar-Noy and D. Dolev, "Sharing memory robustly in
 //! message-passing systems", JACM 1995. `docs/internals/proofs.md` has the whole argument, and counter-examples.
 //!
-//! Reading order: `write` and `read` are the coordinator, and `voter` is the other side. `local_voter`, `exchange` and
-//! `copy` show how a voter gets its vote. Other folders have the [list of voters](crate::cluster::voters), their
-//! [identities](crate::cluster::identities), the [requests](crate::request::majority) of clients, and the
+//! Reading order: `operations`, `read` and `write` are the coordinator, and `voter` is the other side. [`crate::voters`] decides
+//! whose replies count. Other folders have the [requests](crate::request::majority) of clients, and the
 //! [messages](crate::message::voter).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::cluster::identities::{PersistedIdentities, VoterIdentities, VoterIdentity};
-use crate::cluster::member::{LinkId, NodeId};
-use crate::cluster::voters::Voters;
+use crate::cluster::member::LinkId;
 use crate::message::voter::RoundId;
-use crate::output::BatchId;
-use crate::replication::Replication;
-use crate::replication::peers::votes::{OwnStatus, Told};
+use crate::replication::peers::Peers;
 use crate::request::id::RequestId;
-use crate::request::majority::{PostKey, ReplyStatus};
+use crate::request::majority::PostKey;
 
 mod operations;
-mod write;
 mod read;
+mod write;
 mod voter;
-mod local_voter;
-mod exchange;
-mod copy;
+mod messages;
 pub mod status;
 
-use copy::StateCopy;
-use exchange::{Outgoing, RemoteVoter};
-use local_voter::LocalVoter;
+use messages::Outgoing;
 use operations::PendingOperation;
 use read::{QuorumRead, ReadId};
-use status::{QuorumMetrics, VoterStatus};
+use status::QuorumMetrics;
 
-/// Everything that a node knows as a voter, as a coordinator, or as both.
+/// The `quorum` and `linearizable` requests at this node.
+#[derive(Default)]
 pub(crate) struct Quorum {
-    voters: Voters,
-    /// Stands for the list of voters in messages.
-    voters_hash: u64,
-    /// The latest identity of each voter that this node has heard of.
-    known: VoterIdentities,
-    /// This node as a voter, if it is one.
-    local: Option<LocalVoter>,
-    /// What the voter at the other end of each link has last said of itself.
-    remote: BTreeMap<LinkId, RemoteVoter>,
     /// Requests and replies that are sent at the end of the turn.
     outgoing: BTreeMap<LinkId, Outgoing>,
-    /// Voters that copy the state of this node.
-    copies: BTreeMap<LinkId, StateCopy>,
     operations: BTreeMap<RequestId, PendingOperation>,
     reads: BTreeMap<ReadId, QuorumRead>,
     /// The read that each open round belongs to.
@@ -99,156 +79,16 @@ pub(crate) struct Quorum {
     metrics: QuorumMetrics,
 }
 
-/// How a node takes part in quorums, from its start on.
-#[derive(Clone, Debug)]
-pub struct QuorumConfig {
-    /// The list of voters.
-    pub voters: Voters,
-    /// The name of this node, which may be on the list or not.
-    pub name: String,
-    /// How often this node has been started with its present data.
-    pub restarts: u64,
-    /// The voter identities that it has saved, as [`Output::Persist`](crate::output::Output::Persist) gave them;
-    /// `None` if there are none.
-    pub persisted: Option<PersistedIdentities>,
-}
-
-impl QuorumConfig {
-    /// The settings of a node that starts without data.
-    #[must_use]
-    pub const fn first(voters: Voters, name: String) -> Self {
-        Self { voters, name, restarts: 1, persisted: None }
-    }
-}
-
 impl Quorum {
-    pub(crate) fn new(me: NodeId, config: QuorumConfig, replication: &mut Replication) -> Self {
-        let QuorumConfig { voters, name, restarts, persisted } = config;
-        let (voters_hash, count) = (voters.hash(), voters.names().len());
-        // Under another list of voters the saved identities are those of other voters.
-        let persisted = persisted
-            .filter(|saved| saved.voters_hash == voters_hash && saved.identities.len() == count)
-            .unwrap_or_else(|| PersistedIdentities {
-                voters_hash,
-                is_complete: false,
-                identities: VoterIdentities::empty(count),
-            });
-        let mut known = persisted.identities.clone();
-        let number = voters.number(&name);
-        let local =
-            number.map(|number| LocalVoter::new(number, me, restarts, persisted, &mut known));
-        let mut quorum = Self {
-            voters,
-            voters_hash,
-            known,
-            local,
-            remote: BTreeMap::new(),
-            outgoing: BTreeMap::new(),
-            copies: BTreeMap::new(),
-            operations: BTreeMap::new(),
-            reads: BTreeMap::new(),
-            rounds: BTreeMap::new(),
-            shared_reads: BTreeMap::new(),
-            last_round: 0,
-            last_read: 0,
-            next_check: Duration::ZERO,
-            metrics: QuorumMetrics::default(),
-        };
-        replication.peers.set_list(quorum.voters.clone(), number, quorum.own_status());
-        quorum.advance_voter(replication);
-        quorum
-    }
-
-    /// Forgets what was said on a link that is gone, and what was to be sent on it.
-    pub(crate) fn link_closed(&mut self, link: LinkId) {
-        self.remote.remove(&link);
-        self.outgoing.remove(&link);
-        self.copies.remove(&link);
-    }
-
-    /// Sends the messages of this turn.
-    pub(crate) fn poll(&mut self, replication: &mut Replication) {
-        self.advance_copies(replication);
-        self.send_outgoing(replication);
-    }
-
-    /// Whether this node is a voter whose replies count.
-    fn is_active(&self) -> bool {
-        self.voter_status() == Some(VoterStatus::Active)
-    }
-
-    /// What the count of [votes](crate::replication::peers::votes) needs to know about this node.
-    fn own_status(&self) -> OwnStatus {
-        let (voters_hash, identities) = (self.voters_hash, self.known.clone());
-        OwnStatus {
-            told: Told { voters_hash, is_active: self.is_active(), identities },
-            has_lost_data: self.local.as_ref().is_some_and(|local| local.has_lost_data),
-        }
-    }
-
-    /// Whether a reply from this identity of a voter still counts: this node knows of no later one.
-    fn is_current(&self, voter: usize, identity: VoterIdentity) -> bool {
-        self.known.of(voter) == identity
-    }
-
-    fn next_round_id(&mut self) -> RoundId {
-        self.last_round += 1;
-        RoundId(self.last_round)
-    }
-
-    /// The other voters that can be asked, by their numbers, each with the link to it.
-    fn reachable(&self, replication: &Replication) -> BTreeMap<usize, LinkId> {
-        let reachable = self.remote.iter().filter(|&(&link, voter)| {
-            voter.is_active
-                && self.is_current(voter.number, voter.identity)
-                && replication.peers.is_sending_on(link)
-        });
-        reachable.map(|(&link, voter)| (voter.number, link)).collect()
-    }
-
-    /// The status of each voter for an error message or for operators, given the voters that have `replied`.
-    fn reply_statuses(
-        &self,
-        replied: &BTreeSet<usize>,
-        replication: &Replication,
-    ) -> Vec<(String, ReplyStatus)> {
-        let reachable = self.reachable(replication);
-        let me = self.local.as_ref().map(|local| local.number);
-        let status = |number: usize| {
-            let mut links = self.remote.values().filter(|voter| voter.number == number);
-            if replied.contains(&number) {
-                ReplyStatus::Replied
-            } else if me == Some(number) && !self.is_active() {
-                ReplyStatus::Syncing
-            } else if me == Some(number) || reachable.contains_key(&number) {
-                ReplyStatus::NoReply
-            } else if links.clone().any(|voter| !voter.has_same_list) {
-                ReplyStatus::OtherVoters
-            } else if links.any(|voter| !voter.is_active) {
-                ReplyStatus::Syncing
-            } else {
-                ReplyStatus::Unreachable
-            }
-        };
-        let names = self.voters.names().iter().enumerate();
-        names.map(|(number, name)| (name.clone(), status(number))).collect()
-    }
-
-    /// Whether the next batch is to save voter identities.
-    pub(crate) fn has_unsaved(&self) -> bool {
-        self.local.as_ref().is_some_and(LocalVoter::has_unsaved)
-    }
-
-    /// The voter identities that are to be saved with this batch.
-    pub(crate) fn save(&mut self, batch: BatchId) -> Option<Vec<u8>> {
-        let (voters_hash, known) = (self.voters_hash, &self.known);
-        self.local.as_mut().and_then(|local| local.save(voters_hash, known, batch))
-    }
-
     /// The time of the next timer.
-    pub(crate) fn next_deadline(&self, now: Duration) -> Option<Duration> {
-        let local = self.local.as_ref().and_then(|local| local.next_deadline(&self.known, now));
-        let check = (!self.operations.is_empty()).then_some(self.next_check);
-        local.into_iter().chain(check).min()
+    pub(crate) fn next_deadline(&self) -> Option<Duration> {
+        (!self.operations.is_empty()).then_some(self.next_check)
     }
+}
+
+/// The voters that can be asked, by their numbers, each with the link to it. This node has no link.
+fn reachable(peers: &Peers) -> impl Iterator<Item = (usize, Option<LinkId>)> {
+    let voters = peers.voters.own().into_iter().flat_map(|own| &own.voters);
+    let voters = voters.filter(|voter| voter.link.is_none_or(|link| peers.is_sending_on(link)));
+    voters.map(|voter| (voter.number, voter.link))
 }

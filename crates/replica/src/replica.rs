@@ -3,7 +3,7 @@
 //! ```text
 //!            ┌──> Replication   state, batches for the journal, outboxes of peers, repair
 //! Replica ───┤
-//!            ├──> Quorum        requests that a majority of voters answers; only where there are voters
+//!            ├──> Quorum        the requests at the levels `quorum` and `linearizable`
 //!            ├──> Forwarding    what clients want of other shards, or of the journal of another node
 //!            └──> Moving        the shard map, and the slots that change their shard
 //! ```
@@ -37,18 +37,19 @@ use crate::input::Input;
 use crate::limits::Bounds;
 use crate::message::Message;
 use crate::output::{BatchId, Output};
-use crate::quorum::{Quorum, QuorumConfig};
+use crate::quorum::Quorum;
 use crate::replication::Replication;
 use crate::replication::group_commit::{JournalState, Waiter};
 use crate::replication::receiving::{Entries, ReceivedFrame};
 use crate::replication::recent::RecentChanges;
 use crate::replication::shared_batch::SharedBatch;
 use crate::request::answer::Answer;
-use crate::request::error::RequestError;
 use crate::request::id::{Origin, RequestId};
 use crate::shards::forwarding::Forwarding;
 use crate::shards::moving::Moving;
 use crate::shards::moving::placement::Saved;
+use crate::voters::VotersConfig;
+use crate::voters::table::VoterTable;
 
 mod role;
 mod writes;
@@ -69,6 +70,7 @@ pub use status::Backlog;
 /// One node's part of the protocol. [`crate`] says how to drive it.
 pub struct Replica {
     replication: Replication,
+    quorum: Quorum,
     role: Role,
     directory: Arc<Directory>,
     // Requests that take several steps. Each step waits in one of the state machines, whose limits bound these too.
@@ -91,6 +93,7 @@ impl Replica {
         let directory = Arc::<Directory>::default();
         Self {
             replication: Replication::new(me, state, bounds, directory.clone()),
+            quorum: Quorum::default(),
             role: Role::default(),
             directory,
             bundles: Bundles::default(),
@@ -120,14 +123,15 @@ impl Replica {
     /// Makes this the replica of a node in a cluster with voters. The node may be a voter or not. Call this before
     /// [`Self::with_shard`].
     #[must_use]
-    pub fn with_voters(mut self, me: NodeId, config: QuorumConfig) -> Self {
+    pub fn with_voters(mut self, me: NodeId, config: VotersConfig) -> Self {
         self.replication.recent = Some(RecentChanges::default());
         // Write pauses, the order of recent changes and write sets all need every write to pass through the replica.
         self.replication
             .commit
             .shared
             .take_if(|_| !mistake!("clients merge writes that wait for copies"));
-        self.role.quorum = Some(Box::new(Quorum::new(me, config, &mut self.replication)));
+        let peers = &mut self.replication.peers;
+        peers.voters = VoterTable::new(me, config, &peers.copy_settings);
         self
     }
 
@@ -135,7 +139,7 @@ impl Replica {
     #[must_use]
     pub fn with_shard(mut self, me: NodeId, own: &OwnShard, saved: Option<Saved>) -> Self {
         self.replication.peers.set_shard(own.shard.clone());
-        let moving = Moving::new(own, saved, self.role.quorum.is_some());
+        let moving = Moving::new(own, saved, self.replication.peers.voters.list().is_some());
         let mut forwarding =
             Forwarding::new(me, self.directory.clone(), self.replication.bounds().forwarded);
         forwarding.asking.routes.zone.clone_from(&self.replication.peers.copy_settings.zone);
@@ -147,7 +151,7 @@ impl Replica {
     /// Decides how the node starts. Call this last. Without it, the replica waits for one peer to catch up with.
     #[must_use]
     pub fn with_start(mut self, start: Start) -> Self {
-        let has_voters = self.role.quorum.is_some();
+        let has_voters = self.replication.peers.voters.list().is_some();
         assert!(has_voters || !self.replication.peers.counts_voters(), "copies need voters");
         self.replication.health.begin(start);
         if start.is_alone() {
@@ -195,11 +199,8 @@ impl Replica {
             Input::Write { request, writes } => self.write(request, writes),
             Input::Merged { request, merged } => self.accept_merged(request, merged),
             Input::Coordinate { request, operation, timeout } => {
-                let begin = |quorum: &mut Quorum| {
-                    quorum.begin_read(request, operation, timeout, &mut self.replication)
-                };
                 if let Err(error) =
-                    self.role.quorum_mut().map_or(Err(RequestError::NoVoters), begin)
+                    self.quorum.begin_read(request, operation, timeout, &mut self.replication)
                 {
                     self.replication.answer(Origin::Client(request), Answer::Quorum(Err(error)));
                 }
@@ -228,7 +229,8 @@ impl Replica {
             Input::JournalFailed => self.replication.journal_stopped(JournalState::Failed),
         }
         // Work in the background goes last, because the input may have made some of it possible.
-        self.with_quorum(Quorum::tick);
+        self.quorum.tick(&mut self.replication);
+        self.replication.advance_voter();
         self.advance_moving();
     }
 
@@ -245,7 +247,8 @@ impl Replica {
         // 2. Collect the changes of this turn: from peers, from voters, and from request threads.
         self.replication.merge_frames();
         self.review_health();
-        self.with_quorum(Quorum::poll);
+        self.replication.advance_copies();
+        self.quorum.poll(&mut self.replication);
         if !mistake!("changes of clients are taken after the batch was closed") {
             self.replication.fill_outboxes();
         }
@@ -278,8 +281,7 @@ impl Replica {
     /// The time of the next timer. The caller must pass a [`Tick`](Input::Tick) then, unless another event comes first.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Duration> {
-        let now = self.replication.now();
-        let quorum = self.role.quorum().and_then(|quorum| quorum.next_deadline(now));
+        let quorum = self.quorum.next_deadline();
         let forwarded =
             self.role.forwarding().and_then(|forwarding| forwarding.asking.next_deadline());
         let moving = self.role.moving().and_then(Moving::next_deadline);
@@ -309,14 +311,6 @@ impl Replica {
         }
     }
 
-    /// Lets the quorum do something, if there are voters.
-    #[inline]
-    fn with_quorum(&mut self, step: impl FnOnce(&mut Quorum, &mut Replication)) {
-        if let Some(quorum) = self.role.quorum_mut() {
-            step(quorum, &mut self.replication);
-        }
-    }
-
     /// Goes on with writes whose pause has ended.
     fn resume_writes(&mut self) {
         if self.replication.pauses.is_empty() {
@@ -334,16 +328,16 @@ impl Replica {
         {
             forwarding.asking.routes.opened(link, &peer, self.replication.now());
         }
-        // The replication goes before the quorum and moving, because they look the link up there.
+        // The replication goes before moving, which looks the link up there.
         let Replication { peers, health, runtime, .. } = &mut self.replication;
         peers.opened(link, peer, direction, runtime);
         health.link_opened(link, peers, runtime);
-        self.with_quorum(|quorum, replication| quorum.send_identities(link, replication));
+        self.replication.tell_identities(link);
         self.with_moving(|moving, replication| moving.link_opened(link, replication));
     }
 
     fn link_closed(&mut self, link: LinkId) {
-        self.with_quorum(|quorum, _| quorum.link_closed(link));
+        self.quorum.link_closed(link);
         self.replication.link_closed(link);
         if let Some(forwarding) = self.role.forwarding_mut() {
             forwarding.asking.closed(link, self.replication.now());
@@ -398,11 +392,7 @@ impl Replica {
     fn quorum_message(&mut self, link: LinkId, message: Message) {
         match self.replication.peers.links.get(&link) {
             Some(known) if message.may_come_in(known.direction) => {
-                self.with_quorum(|quorum, replication| {
-                    if let Err(reason) = quorum.received(link, message, replication) {
-                        replication.runtime.close(link, reason);
-                    }
-                });
+                self.quorum.received(link, message, &mut self.replication);
             }
             Some(_) => {
                 let reason = format!("{} in the wrong direction", message.name());
@@ -415,9 +405,9 @@ impl Replica {
     /// Gives the journal the next batch, if it can take one. The voter identities and the placement travel with a batch,
     /// because they may reach the disk only after the entries that they vouch for.
     fn next_batch(&mut self) -> Option<Output> {
-        let has_identities = self.role.quorum().is_some_and(Quorum::has_unsaved);
+        let has_identities = self.replication.peers.voters.local().is_some_and(|me| me.has_unsaved);
         let has_placement = self.role.moving().is_some_and(Moving::has_unsaved);
-        let Replication { commit, state, runtime, .. } = &mut self.replication;
+        let Replication { commit, peers, state, runtime, .. } = &mut self.replication;
         let has_more = has_identities || has_placement || state.has_removals();
         let (batch, delta) = commit.begin(has_more, runtime.now)?;
         let placement = match self.role.moving_mut() {
@@ -425,7 +415,7 @@ impl Replica {
             _ => None,
         };
         let removals = state.take_removals();
-        let identities = self.role.quorum_mut().and_then(|quorum| quorum.save(batch));
+        let identities = peers.voters.save(batch);
         Some(Output::Persist { batch, delta, removals, identities, placement })
     }
 
@@ -442,11 +432,13 @@ impl Replica {
                     self.replication.peers.acknowledge(link, frame, &mut self.replication.runtime)
                 }
                 Waiter::Coordinator(link, reply) => {
-                    self.with_quorum(|quorum, replication| quorum.reply(link, reply, replication));
+                    self.quorum.reply(link, reply, &mut self.replication);
                 }
             }
         }
-        self.with_quorum(|quorum, replication| quorum.persisted(batch, replication));
+        if self.replication.peers.voters.saved(batch) {
+            self.replication.tell_identities_to_all();
+        }
         self.replication.journal_resumed();
         self.with_moving(|moving, replication| moving.persisted(batch, replication));
     }

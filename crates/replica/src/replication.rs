@@ -5,8 +5,8 @@
 //!                        └─────> outbox of each peer ──> the peer's state, the peer's disk ──> acknowledged
 //! ```
 //!
-//! The two ways are independent. So by default a client can have its answer while the write is on one disk only, and a
-//! peer can have the write before the client has its answer. With `min_copies` above 1, the answer waits for peers too.
+//! The answer also waits until a majority of the [voters](crate::voters) has acknowledged the *write set* of the request. With one
+//! copy it does not, so a client can then have its answer while the write is on one disk only.
 //!
 //! An entry travels one hop: the node that took it from a client sends it to every peer that owns or serves its slot, and
 //! peers don't pass it on. Anti-entropy repair finds what a peer has missed. The only exception is a slot that
@@ -20,7 +20,8 @@
 //! | [`shared_batch`] | request threads merge the writes of clients |
 //! | `group_commit` | all changes that arrive during one sync share the next sync |
 //! | [`peers`], `outbox`, `backlogs` | the links, and the changes that wait for each peer |
-//! | `pending_copies`, `write_set` | with `min_copies` above 1, clients also wait for the disks of other zones, and for voters |
+//! | `pending_copies`, `write_set` | clients wait for the disks of voters, and of other zones |
+//! | `voting`, `voter_copies` | the messages with which voters tell their identities, and copy each other's state |
 //! | `health` | whether this node has caught up, and is still current |
 //! | `redo` | a click runs again if a peer knows a newer click of its user |
 //! | `missed_floors` | a deletion or a reopening fails if a peer knows a newer one |
@@ -32,7 +33,7 @@
 //! When the disk is too slow, this node first slows its peers down: it acknowledges frames late, and a peer sends only
 //! a few before it waits for acknowledgements. Clients are turned away only when that is not enough.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -59,6 +60,7 @@ use crate::replication::repair::Repair;
 use crate::replication::runtime::Runtime;
 use crate::replication::shared_batch::SharedBatch;
 use crate::replication::sweeping::Sweeping;
+use crate::replication::voter_copies::StateCopy;
 use crate::replication::write_pause::WritePauses;
 use crate::request::answer::Answer;
 use crate::request::error::RequestError;
@@ -74,6 +76,8 @@ pub mod peers;
 pub(crate) mod health;
 pub(crate) mod outbox;
 mod backlogs;
+mod voting;
+mod voter_copies;
 pub(crate) mod pending_copies;
 mod write_set;
 mod ties;
@@ -94,6 +98,8 @@ pub(crate) struct Replication {
     pub(crate) peers: Peers,
     pub(crate) health: HealthMonitor,
     pub(crate) pending_copies: PendingCopies,
+    /// The voters that copy the state of this node, by the links that they have asked on.
+    voter_copies: BTreeMap<LinkId, StateCopy>,
     /// How many requests have waited for copies.
     first_runs: u64,
     /// Until when the inputs may be ones that have waited for the end of a pause of this process.
@@ -130,6 +136,7 @@ impl Replication {
             health: HealthMonitor::new(came_with_data),
             runtime,
             pending_copies: PendingCopies::default(),
+            voter_copies: BTreeMap::new(),
             first_runs: 0,
             waking_until: Duration::ZERO,
             repair: Repair::default(),
@@ -246,6 +253,7 @@ impl Replication {
     pub(crate) fn link_closed(&mut self, link: LinkId) {
         self.frames.retain(|&(of, _)| of != link);
         self.commit.link_closed(link);
+        self.voter_copies.remove(&link);
         if let Some(node) = self.peers.closed(link, self.runtime.now) {
             self.health.link_closed(link, node, &mut self.peers, self.runtime.now);
         }
@@ -287,8 +295,19 @@ impl Replication {
         let receivers = &self.peers.receivers;
         let outboxes = (!receivers.by_node.is_empty()).then_some(receivers.frames_due);
         let disk = self.commit.next_deadline();
-        let timers =
-            [review, outboxes, disk, repair, pause, frame, sweep, copies, self.forget_ids_at];
+        let voter = self.peers.voters.next_deadline(self.now());
+        let timers = [
+            review,
+            voter,
+            outboxes,
+            disk,
+            repair,
+            pause,
+            frame,
+            sweep,
+            copies,
+            self.forget_ids_at,
+        ];
         timers.into_iter().flatten().min()
     }
 

@@ -6,7 +6,7 @@
 use likewise_replica::cluster::identities::{PersistedIdentities, VoterIdentity};
 use likewise_replica::cluster::member::NodeId;
 use likewise_replica::cluster::voters::Voters;
-use likewise_replica::quorum::status::VoterStatus;
+use likewise_replica::voters::VoterStatus;
 
 /// The voters of a run. Their index on the list is the number of their machine.
 pub(crate) struct VoterTracker {

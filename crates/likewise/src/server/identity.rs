@@ -10,8 +10,8 @@ use likewise_journal::recovery::Recovery;
 use likewise_node::cluster::links::visitor_settings::VisitorSettings;
 use likewise_node::node::Role;
 use likewise_replica::cluster::member::{NodeId, Peer};
-use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::shards::moving::placement::Saved;
+use likewise_replica::voters::VotersConfig;
 use likewise_state::digest::Digest;
 use likewise_state::state::State;
 
@@ -49,7 +49,7 @@ pub(super) fn me(
 pub(super) fn role(
     config: &Config,
     recovery: Option<&Recovery>,
-    voting: Option<QuorumConfig>,
+    voting: Option<VotersConfig>,
     state: &State,
 ) -> Result<Role, StartError> {
     let file = || config.data.as_deref().unwrap_or_else(|| Path::new(".")).join(PLACEMENT_NAME);

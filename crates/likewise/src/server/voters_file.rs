@@ -6,8 +6,8 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 
 use likewise_journal::disk::replace::replace_file;
-use likewise_replica::cluster::noted_lists::NotedLists;
 use likewise_replica::cluster::voters::Voters;
+use likewise_replica::voters::lists::NotedLists;
 use serde::{Deserialize, Serialize};
 
 pub(super) const NAME: &str = "voters";

@@ -6,9 +6,9 @@ use likewise_journal::recovery::Recovery;
 use likewise_journal::voter_state::VOTER_STATE_NAME;
 use likewise_node::cluster::joining;
 use likewise_replica::cluster::identities::PersistedIdentities;
-use likewise_replica::cluster::noted_lists::{DroppedMajority, NotedLists};
 use likewise_replica::cluster::voters::Voters;
-use likewise_replica::quorum::QuorumConfig;
+use likewise_replica::voters::VotersConfig;
+use likewise_replica::voters::lists::{DroppedMajority, NotedLists};
 use likewise_state::digest::Digest;
 use likewise_state::state::State;
 
@@ -21,11 +21,11 @@ pub(super) fn settle(
     config: &mut Config,
     recovery: Option<&Recovery>,
     state: &State,
-) -> Result<Option<QuorumConfig>, StartError> {
+) -> Result<Option<VotersConfig>, StartError> {
     let Some((folder, recovery)) = config.data.clone().zip(recovery) else {
         // The settings of a node without a data folder are settled already.
         let name = config.name.clone();
-        return Ok(config.voters.clone().map(|voters| QuorumConfig::first(voters, name)));
+        return Ok(config.voters.clone().map(|voters| VotersConfig::first(voters, name)));
     };
     let name = recovery.node.clone();
     let members = joining::remembered(&folder);
@@ -52,7 +52,7 @@ pub(super) fn settle(
     if found.as_ref().is_none_or(|found| found.last != voters) {
         voters_file::write(&folder, &noted).map_err(failed)?;
     }
-    Ok(Some(QuorumConfig { voters, name, restarts: recovery.incarnation, persisted }))
+    Ok(Some(VotersConfig { voters, name, restarts: recovery.incarnation, persisted }))
 }
 
 fn identities(

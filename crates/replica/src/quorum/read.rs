@@ -27,9 +27,8 @@ use crate::limits::{
     ROUNDS_WITHOUT_DELAY, VOTER_RETRY_INTERVAL,
 };
 use crate::message::voter::{RoundId, VoterReply, VoterRequest};
-use crate::quorum::Quorum;
-use crate::quorum::exchange::RemoteVoter;
 use crate::quorum::operations::Step;
+use crate::quorum::{Quorum, reachable};
 use crate::replication::Replication;
 use crate::request::answer::Answer;
 use crate::request::error::RequestError;
@@ -154,7 +153,8 @@ impl Quorum {
 
     fn begin_round(&mut self, id: ReadId, replication: &mut Replication) {
         let retry_at = replication.now() + VOTER_RETRY_INTERVAL;
-        let (round_id, is_voter) = (self.next_round_id(), self.is_active());
+        self.last_round += 1;
+        let (round_id, is_voter) = (RoundId(self.last_round), replication.peers.voters.is_active());
         let Some(read) = self.reads.get_mut(&id) else { return };
         read.admit_readers();
         // Reports of different rounds never count together, because readers may have joined since the earlier round.
@@ -212,18 +212,16 @@ impl Quorum {
         replied: &BTreeSet<usize>,
         replication: &mut Replication,
     ) -> BTreeSet<usize> {
-        let mut voters = self.reachable(replication);
-        voters.retain(|voter, _| !replied.contains(voter));
-        for &link in voters.values() {
+        let voters = reachable(&replication.peers).filter(|(voter, _)| !replied.contains(voter));
+        let voters = BTreeMap::from_iter(voters);
+        for &link in voters.values().flatten() {
             self.outgoing.entry(link).or_default().requests.push(request.clone());
         }
-        let mut voters: BTreeSet<usize> = voters.into_keys().collect();
-        let me = self.local.as_ref().map(|local| local.number);
-        if let Some(me) = me.filter(|me| self.is_active() && !replied.contains(me)) {
-            voters.insert(me);
+        // This node goes last, because its reply may end the round.
+        if voters.values().any(Option::is_none) {
             self.execute(None, request.clone(), replication);
         }
-        voters
+        voters.into_keys().collect()
     }
 
     /// A voter with this number and identity has reported what it holds. A report that does not fit its round is dropped.
@@ -234,9 +232,6 @@ impl Quorum {
         replication: &mut Replication,
     ) {
         let VoterReply::State { id, digest, likes, lengths, entries } = reply else { return };
-        if !self.is_current(voter, identity) {
-            return;
-        }
         if !entries.is_empty() && replication.takes_entries() {
             replication.merge(&entries);
         }
@@ -250,12 +245,18 @@ impl Quorum {
     /// Ends a round if its replies allow that.
     fn check_round(&mut self, id: ReadId, replication: &mut Replication) {
         let now = replication.now();
-        let majority = self.voters.majority();
-        mistake!("a majority of reachable voters is enough" =>
-            let majority = (self.reachable(replication).len() + usize::from(self.is_active())) / 2 + 1);
+        let known = &replication.peers.voters.electorates()[0].known;
+        let majority = known.majority();
+        mistake!("a majority of reachable voters is enough" => let majority = reachable(&replication.peers).count() / 2 + 1);
         let Some(read) = self.reads.get_mut(&id) else { return };
+        // A voter with a later identity may have lost what it has reported under the earlier one.
+        read.reports.retain(|&voter, (identity, _)| {
+            known.of(voter) == *identity || mistake!("replies of replaced voters count")
+        });
         let reports: Vec<&VoterReport> = read.reports.values().map(|(_, report)| report).collect();
         if reports.len() < majority {
+            // The grace begins only after a majority.
+            read.next_round_at = None;
             return;
         }
         if read.level == Level::Quorum {
@@ -419,15 +420,13 @@ impl Quorum {
         }
         // The voters may differ in entries that are older than those that rounds exchange. Repair finds them.
         let mine = replication.state.post(read.post.id(), read.post.kind()).digest;
-        let reports = std::mem::take(&mut read.reports);
-        let differs = |remote: &&RemoteVoter| {
-            reports.get(&remote.number).is_some_and(|(_, (digest, ..))| *digest != mine)
-        };
-        for remote in self.remote.values().filter(differs) {
-            replication
-                .peers
-                .receivers
-                .repair_unless_planned(remote.identity.node, replication.runtime.now);
+        for (voter, (digest, ..)) in std::mem::take(&mut read.reports).into_values() {
+            if digest != mine {
+                replication
+                    .peers
+                    .receivers
+                    .repair_unless_planned(voter.node, replication.runtime.now);
+            }
         }
     }
 
@@ -455,23 +454,10 @@ impl Quorum {
         }
     }
 
-    /// Drops the replies of voters that have a later identity by now.
-    ///
-    /// Suppose that voter A confirms a write, loses its disk, and copies the state of B before B has the write. If B then
-    /// confirms too, the coordinator would count two replies for a write that only B has. But B tells the coordinator of
-    /// A's new identity before it replies, and the coordinator drops A's reply here.
-    pub(super) fn drop_outdated_replies(&mut self) {
-        mistake!("replies of replaced voters count" => return);
-        let Self { known, reads, .. } = self;
-        for read in reads.values_mut() {
-            read.reports.retain(|&voter, (identity, _)| known.of(voter) == *identity);
-            // What is left may be no majority, and the grace begins only after one.
-            read.next_round_at.take_if(|_| read.request.is_some());
-        }
-    }
-
-    /// Lets a voter that can be asked from now on take part in all open rounds, so that they need not wait for their retries.
-    pub(super) fn join_rounds(&mut self, voter: usize, link: LinkId) {
+    /// Sends the open rounds to the voter on a link if it can be asked now, so that they need not wait for their retries.
+    pub(super) fn join_rounds(&mut self, link: LinkId, replication: &Replication) {
+        let found = reachable(&replication.peers).find(|(_, to)| *to == Some(link));
+        let Some((voter, _)) = found else { return };
         for read in self.reads.values_mut() {
             if let Some((_, request)) = &read.request
                 && !read.reports.contains_key(&voter)

@@ -1,34 +1,12 @@
 //! What operators see of voters and quorum requests.
 
-use crate::quorum::Quorum;
+use std::collections::BTreeSet;
+
+use crate::quorum::{Quorum, reachable};
 use crate::replication::Replication;
+use crate::replication::peers::Peers;
 use crate::request::majority::ReplyStatus;
-
-/// The status of a node as a voter.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum VoterStatus {
-    /// It was restarted with its data, and waits until enough other voters know that.
-    Resuming,
-    /// It has lost its data, and copies the state of other voters.
-    Syncing,
-    /// It makes durable what it has copied.
-    Persisting,
-    /// Its replies count.
-    Active,
-}
-
-impl VoterStatus {
-    /// The name that the API uses.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Resuming => "resuming",
-            Self::Syncing => "fresh",
-            Self::Persisting => "settling",
-            Self::Active => "active",
-        }
-    }
-}
+use crate::voters::VoterStatus;
 
 /// Counters of quorum requests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -71,25 +49,38 @@ pub struct QuorumStatus {
 }
 
 impl Quorum {
-    pub(crate) fn status(&self, replication: &Replication) -> QuorumStatus {
-        let me = self.local.as_ref().filter(|_| self.is_active()).map(|local| local.number);
-        let able = self.reachable(replication).into_keys().chain(me).collect();
-        let (write_pauses, paused_writes) = replication.pauses.counts();
-        QuorumStatus {
-            majority: self.voters.majority(),
-            voters: self.reply_statuses(&able, replication),
-            status: self.voter_status(),
+    /// `None` at a node without a list of voters.
+    pub(crate) fn status(
+        &self,
+        Replication { peers, pauses, .. }: &Replication,
+    ) -> Option<QuorumStatus> {
+        let able = reachable(peers).map(|(number, _)| number).collect();
+        let (write_pauses, paused_writes) = pauses.counts();
+        Some(QuorumStatus {
+            majority: peers.voters.list()?.majority(),
+            voters: reply_statuses(&able, peers),
+            status: peers.voters.local().map(|local| local.status),
             operations: self.operations(),
             metrics: QuorumMetrics { write_pauses, paused_writes, ..self.metrics },
-        }
-    }
-
-    pub(crate) fn voter_status(&self) -> Option<VoterStatus> {
-        self.local.as_ref().map(|local| local.status)
+        })
     }
 
     /// How many requests of clients wait for voters.
     pub(crate) fn operations(&self) -> usize {
         self.operations.len()
     }
+}
+
+/// The status of each voter for an error message or for operators, given the voters that have `replied`.
+pub(super) fn reply_statuses(
+    replied: &BTreeSet<usize>,
+    peers: &Peers,
+) -> Vec<(String, ReplyStatus)> {
+    let status = |number: usize| match replied.contains(&number) {
+        true => ReplyStatus::Replied,
+        false if reachable(peers).any(|(voter, _)| voter == number) => ReplyStatus::NoReply,
+        false => peers.voters.absence_of(number),
+    };
+    let names = peers.voters.list().into_iter().flat_map(|list| list.names()).enumerate();
+    names.map(|(number, name)| (name.clone(), status(number))).collect()
 }

@@ -15,20 +15,6 @@ use crate::replication::Replication;
 use crate::replication::group_commit::Waiter;
 
 impl Quorum {
-    /// A coordinator has sent requests.
-    pub(super) fn execute_all(
-        &mut self,
-        link: LinkId,
-        requests: Vec<VoterRequest>,
-        replication: &mut Replication,
-    ) {
-        if self.is_active() {
-            for request in requests {
-                self.execute(Some(link), request, replication);
-            }
-        }
-    }
-
     /// Executes a request of the coordinator on the link `from`. `None` means that this node is the coordinator.
     pub(super) fn execute(
         &mut self,
@@ -37,7 +23,7 @@ impl Quorum {
         replication: &mut Replication,
     ) {
         // With shards, another shard may have taken the post over.
-        if replication.peers.votes.has_shards {
+        if replication.peers.voters.has_shards {
             return;
         }
         match request {
@@ -137,11 +123,9 @@ impl Quorum {
         reply: VoterReply,
         replication: &mut Replication,
     ) {
-        let Some(local) = self.local.as_ref().filter(|_| self.is_active()) else { return };
-        debug_assert!(
-            local.is_settled(&self.known) && local.is_identity_durable(),
-            "a voter replies only under its latest identity, and only when that is on its disk"
-        );
+        let voters = &replication.peers.voters;
+        let Some(local) = voters.local().filter(|_| voters.is_active()) else { return };
+        debug_assert!(!voters.is_unsettled(), "a voter replies only under its latest identity");
         match to {
             Some(link) => self.outgoing.entry(link).or_default().replies.push(reply),
             None => self.reported((local.number, local.identity), reply, replication),

@@ -2,7 +2,6 @@
 
 use likewise_state::slot::Slots;
 
-use crate::quorum::Quorum;
 use crate::shards::forwarding::Forwarding;
 use crate::shards::moving::Moving;
 
@@ -12,8 +11,6 @@ const HAS_SHARDS: bool = cfg!(feature = "shards");
 /// What a node does besides replication.
 #[derive(Default)]
 pub(super) struct Role {
-    /// `None` if the node has no list of voters.
-    pub(super) quorum: Option<Box<Quorum>>,
     /// A cluster begins as one shard, so only the lab and tests have nodes without these two.
     pub(super) shard: Option<Box<(Moving, Forwarding)>>,
 }
@@ -27,16 +24,6 @@ impl Role {
     /// The slots in which this node may redo a click. A handover waits for the clicks that have begun.
     pub(super) fn open_for_redos(&self) -> Slots {
         self.moving().map_or(Slots::ALL, |moving| moving.placement.serving)
-    }
-
-    #[inline]
-    pub(super) fn quorum(&self) -> Option<&Quorum> {
-        self.quorum.as_deref()
-    }
-
-    #[inline]
-    pub(super) fn quorum_mut(&mut self) -> Option<&mut Quorum> {
-        self.quorum.as_deref_mut()
     }
 
     #[inline]

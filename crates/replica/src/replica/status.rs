@@ -9,8 +9,7 @@ use crate::cluster::copies::CopyStatus;
 use crate::cluster::health::{Health, HealthReport};
 use crate::cluster::member::NodeId;
 use crate::cluster::shard::Shard;
-use crate::quorum::Quorum;
-use crate::quorum::status::{QuorumStatus, VoterStatus};
+use crate::quorum::status::QuorumStatus;
 use crate::replica::Replica;
 use crate::replication::Replication;
 use crate::replication::outbox::Outbox;
@@ -18,6 +17,7 @@ use crate::replication::peers::{OwnChanges, PeerStatus, RepairMetrics};
 use crate::replication::recent::RecentChanges;
 use crate::shards::forwarding::ShardStatus;
 use crate::shards::moving::status::MoveStatus;
+use crate::voters::VoterStatus;
 
 impl Replica {
     /// Whether the likes of this node are current. O(1).
@@ -93,19 +93,19 @@ impl Replica {
     /// Voters and their requests as this node sees them, if there are voters. O(voters).
     #[must_use]
     pub fn quorum_status(&self) -> Option<QuorumStatus> {
-        self.role.quorum().map(|quorum| quorum.status(&self.replication))
+        self.quorum.status(&self.replication)
     }
 
     /// The status of this node as a voter, if it is one.
     #[must_use]
     pub fn voter_status(&self) -> Option<VoterStatus> {
-        self.role.quorum()?.voter_status()
+        self.replication.peers.voters.local().map(|local| local.status)
     }
 
     /// The slots for which this node confirms writes. Only an active voter has any.
     #[must_use]
     pub fn confirmed_slots(&self) -> Slots {
-        self.replication.peers.votes.own_slots()
+        self.replication.peers.voters.own_slots()
     }
 
     /// The other node that gets the questions for a slot at present.
@@ -159,7 +159,7 @@ impl Replica {
             frames: self.replication.frames(),
             outbox: outboxes.clone().map(Outbox::waiting).max().unwrap_or(0),
             in_flight: outboxes.map(Outbox::in_flight).max().unwrap_or(0),
-            operations: self.role.quorum().map_or(0, Quorum::operations),
+            operations: self.quorum.operations(),
             paused_writes: pauses.waiting().0,
             voter_replies: commit.voter_replies(),
             recent_changes: recent.as_ref().map_or(0, RecentChanges::len),

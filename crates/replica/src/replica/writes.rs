@@ -11,12 +11,10 @@
 use likewise_state::slot::Slots;
 
 use crate::output::Output;
-use crate::quorum::Quorum;
 use crate::replica::Replica;
 use crate::replica::erasing::erased_user;
 use crate::replication::shared_batch::Merged;
 use crate::request::answer::Answer;
-use crate::request::error::RequestError;
 use crate::request::id::{Origin, RequestId};
 use crate::request::majority::Consistency;
 use crate::request::write::Writes;
@@ -29,10 +27,9 @@ impl Replica {
             self.replication.client_clicked();
         }
         if let Consistency::Majority(level, timeout) = writes.consistency {
-            let begin = |quorum: &mut Quorum| {
-                quorum.begin_write(request, (level, timeout), writes, &mut self.replication)
-            };
-            if let Err(error) = self.role.quorum_mut().map_or(Err(RequestError::NoVoters), begin) {
+            if let Err(error) =
+                self.quorum.begin_write(request, (level, timeout), writes, &mut self.replication)
+            {
                 self.replication.answer(Origin::Client(request), Answer::Write(Err(error)));
             }
             return;
@@ -86,9 +83,7 @@ impl Replica {
                     return Some(Output::Answer { request, answer });
                 }
                 Finished::Answered(Origin::Coordinator(request), Answer::Write(result)) => {
-                    self.with_quorum(|quorum, replication| {
-                        quorum.write_ended(request, result, replication)
-                    });
+                    self.quorum.write_ended(request, result, &mut self.replication);
                 }
                 finished if self.role.forwarding().is_some() => self.shard_step_finished(finished),
                 _ => unreachable!("a node that forwards nothing has only clients"),

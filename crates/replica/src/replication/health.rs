@@ -68,8 +68,8 @@ pub(crate) struct HealthMonitor {
     pub(crate) copy_status: CopyStatus,
     /// When the next review is due: at the next regular one, or at once.
     next_review: Option<Duration>,
-    /// How often the votes had changed at the last review.
-    reviewed_votes: u64,
+    /// How often the table of voters had changed at the last review.
+    reviewed_voters: u64,
     /// When the peers get the next regular heartbeat.
     next_heartbeat: Duration,
     /// What the last heartbeat was based on: the health, the standing, whether this node was stalled, and whether it had caught up.

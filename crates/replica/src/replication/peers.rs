@@ -11,7 +11,6 @@
 //! | `view` | the slots that both ends of a link serve, and so compare |
 //! | [`receivers`] | the outboxes, and when repair runs |
 //! | `write_sets` | which peers confirm writes before clients are answered |
-//! | [`votes`] | which of these peers count as voters |
 //! | `status` | what operators see |
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -31,25 +30,25 @@ use crate::message::Message;
 use crate::output::Output;
 use crate::replication::runtime::Runtime;
 use crate::request::trace::TraceContext;
+use crate::voters::table::VoterTable;
 
 pub(crate) mod view;
 pub(crate) mod receivers;
 mod write_sets;
-pub(crate) mod votes;
 mod status;
 
 use receivers::Receivers;
 use receivers::spreading::WantedSlots;
 pub use status::{OwnChanges, PeerStatus, RepairMetrics};
 use view::View;
-use votes::{Told, Votes};
 
 /// Everything that a replica knows of its peers. Other modules read some of the fields, and only methods change them.
 pub(crate) struct Peers {
     /// The shard of this node.
     shard: Shard,
     pub(crate) copy_settings: CopySettings,
-    pub(crate) votes: Votes,
+    /// A change of whose confirmations count must go through [`Self::change_voters`].
+    pub(crate) voters: VoterTable,
     pub(crate) links: BTreeMap<LinkId, Link>,
     pub(crate) receivers: Receivers,
     /// The other members, in all states.
@@ -65,10 +64,6 @@ pub(crate) struct Link {
     pub(crate) is_same_shard: bool,
     /// The slots that the peer serves.
     pub(crate) served_by_peer: Slots,
-    /// What the peer has said as a voter.
-    told: Option<Told>,
-    /// The slots that the peer confirms, if it has told them. Otherwise it confirms the slots that it serves.
-    confirms: Option<Slots>,
     /// Whether this node waits for the reply to a [pull](super::health::pull) on this link.
     pub(crate) is_pulling: bool,
     /// The bulk transfer that is coming in.
@@ -101,7 +96,7 @@ impl Peers {
         Self {
             shard: Shard::default(),
             copy_settings: CopySettings::default(),
-            votes: Votes::default(),
+            voters: VoterTable::default(),
             links: BTreeMap::new(),
             receivers: Receivers::new(came_with_data, runtime),
             members: BTreeSet::new(),
@@ -109,8 +104,23 @@ impl Peers {
     }
 
     pub(crate) fn set_shard(&mut self, shard: Shard) {
+        self.voters.set_shard(&shard);
         self.shard = shard;
-        self.recount_votes();
+    }
+
+    /// Whether all writes and the health of this node depend on a majority of the voters. Otherwise it runs with one copy.
+    #[inline]
+    pub(crate) const fn counts_voters(&self) -> bool {
+        self.copy_settings.min_copies > 1
+    }
+
+    /// Changes the table of voters, and notes for each peer what its next acknowledgements count for. O(links).
+    pub(crate) fn change_voters<T>(&mut self, change: impl FnOnce(&mut VoterTable) -> T) -> T {
+        let result = change(&mut self.voters);
+        for receiver in self.receivers.by_node.values_mut() {
+            receiver.write_sets.set_voter(self.voters.voter_on(receiver.link));
+        }
+        result
     }
 
     pub(crate) fn opened(
@@ -131,14 +141,13 @@ impl Peers {
             let keeps_entries = peer.copies.can_replace(&self.copy_settings);
             self.receivers.add(link, &peer, is_same_shard, keeps_entries, runtime);
         }
+        self.change_voters(|voters| voters.link_opened(link, &peer, view.slots));
         let opened = Link {
             peer,
             direction,
             view,
             is_same_shard,
             served_by_peer: view.slots,
-            told: None,
-            confirms: None,
             is_pulling: false,
             chunks: None,
             traced: VecDeque::new(),
@@ -147,7 +156,6 @@ impl Peers {
             catch_up: None,
         };
         self.links.insert(link, opened);
-        self.recount_votes();
     }
 
     /// Forgets a link, and returns the peer at its other end.
@@ -159,7 +167,7 @@ impl Peers {
         if closed.direction == Direction::Incoming {
             self.receivers.schedule.end_transfer_from(closed.peer.node);
         }
-        self.recount_votes();
+        self.change_voters(|voters| voters.link_closed(link));
         Some(closed.peer.node)
     }
 

@@ -142,9 +142,9 @@ impl Replication {
                 return Err(RequestError::TooFewCopies(shortage));
             }
             // Usually a majority confirms all slots of this node, and then the slots of the writes don't matter.
-            let (votes, serving) = (&self.peers.votes, &self.health.serving.slots);
-            if !votes.reach(serving)
-                && !votes.admit(&writes.slots(&self.state, serving), self.now())
+            let (voters, serving) = (&self.peers.voters, &self.health.serving.slots);
+            if !voters.reach(serving)
+                && !voters.admit(&writes.slots(&self.state, serving), self.now())
             {
                 return Err(RequestError::TooFewCopies(Shortage::Moving));
             }
@@ -231,7 +231,7 @@ impl Replication {
     pub(crate) fn answer_copied(&mut self, answered: impl Fn() -> Slots) {
         // This node may have got newer clicks since it merged the waiting requests. Now that it counts as a voter, it must
         // check the requests against those clicks, as it does with the report of any other voter.
-        if self.peers.votes.take_own_growth() {
+        if std::mem::take(&mut self.peers.voters.confirms_more) {
             self.pending_copies.mark_all_as_reported();
         }
         while let Some(first) = self.pending_copies.first() {

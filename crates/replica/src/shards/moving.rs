@@ -141,8 +141,8 @@ pub(crate) struct Moving {
     next_poll: Duration,
     /// Set when the map or a node's slots change, until replication and the routes of requests have been adapted.
     has_changed: bool,
-    /// How often the votes had changed when this node last looked.
-    seen_votes: u64,
+    /// How often the table of voters had changed when this node last looked.
+    seen_voters: u64,
 }
 
 /// What this node knows of the peer on a link.
@@ -187,7 +187,7 @@ impl Moving {
             dropping: Dropping::default(),
             next_poll: Duration::ZERO,
             has_changed: true,
-            seen_votes: 0,
+            seen_voters: 0,
         }
     }
 
@@ -283,7 +283,8 @@ impl Moving {
         match (known.direction, message) {
             (_, MoveMessage::Holding { map, held }) => self.holding(link, &map, held, replication),
             (_, MoveMessage::Confirming { slots, emptied }) => {
-                replication.peers.slots_told(link, slots, replication.runtime.now);
+                let now = replication.now();
+                replication.peers.change_voters(|voters| voters.set_confirmed(link, slots, now));
                 self.confirming_told(emptied);
             }
             (_, MoveMessage::Predecessors(seen)) => {
@@ -365,8 +366,8 @@ impl Moving {
     /// requests follow, and call this function again.
     #[inline]
     pub(crate) fn advance(&mut self, replication: &mut Replication) -> bool {
-        let votes = replication.peers.votes.changes;
-        if std::mem::replace(&mut self.seen_votes, votes) != votes {
+        let changes = replication.peers.voters.changes;
+        if std::mem::replace(&mut self.seen_voters, changes) != changes {
             self.changed();
         }
         let is_idle = self.last_holding.is_none() && !self.has_changed;
@@ -464,8 +465,9 @@ impl Moving {
             }
         }
         let placement = &self.placement;
-        peers.votes.has_shards = placement.map().all().len() > 1 || placement.owned() != Slots::ALL;
-        peers.set_own_slots(placement.confirming(), runtime.now);
+        peers.voters.has_shards =
+            placement.map().all().len() > 1 || placement.owned() != Slots::ALL;
+        peers.change_voters(|voters| voters.set_own_slots(placement.confirming(), runtime.now));
         health.wait_for_shards = self.wait_for_shards(peers);
         self.note_voters_of_shards(peers);
     }

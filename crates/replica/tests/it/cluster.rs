@@ -16,8 +16,6 @@ use likewise_replica::input::Input;
 use likewise_replica::limits::Bounds;
 use likewise_replica::message::Message;
 use likewise_replica::output::{BatchId, Output};
-use likewise_replica::quorum::QuorumConfig;
-use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::replica::Replica;
 use likewise_replica::request::answer::Answer;
 use likewise_replica::request::error::RequestError;
@@ -27,6 +25,8 @@ use likewise_replica::request::trace::TraceContext;
 use likewise_replica::request::write::{Outcome, Writes};
 use likewise_replica::shards::moving::placement::Saved;
 use likewise_replica::shards::query;
+use likewise_replica::voters::VoterStatus;
+use likewise_replica::voters::VotersConfig;
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::slot::SLOTS;
@@ -152,7 +152,7 @@ impl Cluster {
         let me = NodeId(id);
         let voters = self.voters.clone().unwrap();
         let voting =
-            QuorumConfig { restarts, persisted: identities, ..QuorumConfig::first(voters, name) };
+            VotersConfig { restarts, persisted: identities, ..VotersConfig::first(voters, name) };
         let started = &mut self.nodes[node];
         started.id = Some(me);
         started.voters.clone_from(&self.voters);
@@ -170,7 +170,7 @@ impl Cluster {
         let mut replica = Replica::with_bounds(me, node.state.clone(), self.bounds)
             .with_copies(node.copies.clone());
         if let Some(voters) = node.voters.clone() {
-            replica = replica.with_voters(me, QuorumConfig::first(voters, peer(number).name));
+            replica = replica.with_voters(me, VotersConfig::first(voters, peer(number).name));
         }
         node.replica = replica.with_shard(me, &own, saved);
     }

@@ -10,10 +10,10 @@ use likewise_replica::limits::{CONTEXTS_MAX, QUORUM_MESSAGE_ITEMS_MAX};
 use likewise_replica::message::moving::MoveMessage;
 use likewise_replica::message::voter::{RoundId, VoterReply, VoterRequest};
 use likewise_replica::message::{GROUP_SLOTS, GROUPS, Message, Pull, Pulled, WriteSet};
-use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::request::majority::PostKey;
 use likewise_replica::request::trace::TraceContext;
 use likewise_replica::shards::query::rows;
+use likewise_replica::voters::VotersConfig;
 use likewise_state::digest::Digest;
 use likewise_state::id::Kind;
 use likewise_state::slot::SLOTS;
@@ -234,7 +234,7 @@ fn compare_with_golden(name: &str, messages: &[Message]) {
 /// A voter with an outgoing and an incoming link to another voter.
 fn replica_with_links() -> Replica {
     let voters = Voters::new(["me", "p", "q"].map(str::to_owned)).unwrap();
-    let voting = QuorumConfig::first(voters, "me".to_owned());
+    let voting = VotersConfig::first(voters, "me".to_owned());
     let replica = Replica::new(NodeId(0), Arc::new(State::new(Keys::for_tests())));
     let mut replica = replica.with_voters(NodeId(0), voting);
     for (link, direction) in [(1, Direction::Outgoing), (2, Direction::Incoming)] {

@@ -2,9 +2,9 @@
 
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::Bounds;
-use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::replication::shared_batch::Merged;
 use likewise_replica::request::condition::{Condition, Replaces};
+use likewise_replica::voters::VotersConfig;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{PostId, UserId};
 use likewise_state::value::{Time, Value};
@@ -150,7 +150,7 @@ fn a_client_merges_nothing_while_too_much_waits() {
 #[test]
 fn voters_merge_all_writes_themselves() {
     let voters = Voters::new(["likes-0".to_owned()]).unwrap();
-    let config = QuorumConfig::first(voters, "likes-0".to_owned());
+    let config = VotersConfig::first(voters, "likes-0".to_owned());
     let replica = Harness::new().replica.with_voters(NodeId(0), config);
     assert!(replica.shared_batch().is_none());
 }

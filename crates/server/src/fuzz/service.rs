@@ -8,7 +8,7 @@ use likewise_node::cluster::Cluster;
 use likewise_node::node::{Node, NodeThread};
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::voters::Voters;
-use likewise_replica::quorum::QuorumConfig;
+use likewise_replica::voters::VotersConfig;
 use likewise_state::state::{Keys, State};
 use tokio::sync::watch;
 
@@ -35,7 +35,7 @@ impl Service {
         let state = Arc::new(State::new(Keys::for_tests()));
         // The node is the only voter, so it can answer at every consistency.
         let voters = Voters::new([name.clone()]).expect("one name is a valid list of voters");
-        let quorum = Some(QuorumConfig::first(voters, name.clone()));
+        let quorum = Some(VotersConfig::first(voters, name.clone()));
         let (node, thread) =
             Node::start::<MemoryDisk>(NodeId(1), name.clone(), state, None, quorum.into());
         let me = Peer::named(NodeId(1), name);

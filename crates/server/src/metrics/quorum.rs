@@ -2,8 +2,9 @@
 
 use std::fmt;
 
-use likewise_replica::quorum::status::{QuorumStatus, VoterStatus};
+use likewise_replica::quorum::status::QuorumStatus;
 use likewise_replica::request::majority::ReplyStatus;
+use likewise_replica::voters::VoterStatus;
 
 use crate::metrics::lines::Lines;
 

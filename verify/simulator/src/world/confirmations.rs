@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::message::Message;
 use likewise_replica::message::moving::MoveMessage;
-use likewise_replica::quorum::status::VoterStatus;
+use likewise_replica::voters::VoterStatus;
 use likewise_state::id::{Like, PostId};
 use likewise_state::length::CausalLength;
 

@@ -8,9 +8,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use likewise_replica::cluster::identities::PersistedIdentities;
-use likewise_replica::cluster::noted_lists::NotedLists;
 use likewise_replica::cluster::voters::Voters;
-use likewise_replica::quorum::status::VoterStatus;
+use likewise_replica::voters::VoterStatus;
+use likewise_replica::voters::lists::NotedLists;
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
 use likewise_state::slot::Slots;

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use likewise_replica::cluster::health::{Health, Reason};
-use likewise_replica::cluster::member::NodeId;
+use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::limits::{HEARTBEAT_INTERVAL, NEW_MEMBER_TIME};
 use likewise_replica::request::memory::Memory;
 
@@ -127,7 +127,11 @@ impl World {
     fn check_doubt(&mut self, machine: usize) {
         let now = self.now;
         let is_unmarked = self.machines[machine].answers_unmarked(self.now);
-        let Node { membership, me, observed, .. } =
+        let nodes = self.machines.iter().filter_map(|host| Some(&host.node.as_ref()?.me));
+        let is_voter =
+            |me: &&Peer| me.voters.as_ref().is_some_and(|list| list.number(&me.name).is_some());
+        let voters = BTreeSet::from_iter(nodes.filter(is_voter).map(|me| me.node));
+        let Node { membership, me, observed, replica, .. } =
             self.machines[machine].node.as_mut().expect("the node runs");
         let members = membership.counted_members(&me.shard).of_own_shard;
         // A member that has left, or was replaced, counts for as long as one that has crashed.
@@ -139,8 +143,16 @@ impl World {
         let former = heard.keys().filter(|node| !members.contains(node)).count();
         let mut is_silent = |member| now >= *heard.entry(member).or_insert(now) + NOTICE_TIME;
         let silent = members.iter().filter(|&&member| is_silent(member)).count();
+        let silent_voters =
+            members.iter().filter(|&it| voters.contains(it) && is_silent(*it)).count();
         let hangs = observed.persisting_since.is_some_and(|since| now >= since + NOTICE_TIME);
-        if is_unmarked && 2 * silent > members.len() + former {
+        // With voters, the other members don't matter.
+        let is_cut_off = match &me.voters {
+            Some(_) if replica.directory().here().is_empty() => false,
+            Some(list) => 2 * silent_voters >= list.names().len(),
+            None => 2 * silent > members.len() + former,
+        };
+        if is_unmarked && is_cut_off {
             let detail = format!("n{machine} has not heard {silent} of {} peers", members.len());
             self.fail("a node that has lost touch is not current", detail);
         }

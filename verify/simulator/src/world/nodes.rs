@@ -14,9 +14,9 @@ use likewise_replica::cluster::start::Start;
 use likewise_replica::input::Input;
 use likewise_replica::limits::JOIN_TIMEOUT;
 use likewise_replica::membership::{Identity, JoinTimeout, Membership};
-use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::replica::Replica;
 use likewise_replica::shards::moving::placement::Saved;
+use likewise_replica::voters::VotersConfig;
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::state::{Keys, State};
@@ -187,7 +187,7 @@ impl World {
         machine: usize,
         node: NodeId,
         found: &Found,
-        voting: Option<QuorumConfig>,
+        voting: Option<VotersConfig>,
     ) -> Replica {
         let copies = self.options.copy_settings(machine, self.machines[machine].durability);
         let replica = Replica::with_bounds(node, found.state.clone(), self.options.bounds)

@@ -6,9 +6,9 @@ use likewise_journal::journal::{Journal, Options};
 use likewise_journal::store::StoreId;
 use likewise_replica::cluster::identities::PersistedIdentities;
 use likewise_replica::cluster::member::NodeId;
-use likewise_replica::quorum::QuorumConfig;
-use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::request::majority::ReplyStatus;
+use likewise_replica::voters::VoterStatus;
+use likewise_replica::voters::VotersConfig;
 
 use super::faults::FaultEnd;
 use super::quorum_calls::Step;
@@ -37,7 +37,7 @@ impl World {
         machine: usize,
         restarts: u64,
         identities: Option<&[u8]>,
-    ) -> Option<QuorumConfig> {
+    ) -> Option<VotersConfig> {
         let persisted = identities
             .map(|identities| PersistedIdentities::decode(identities).expect("a voter wrote it"));
         let voters = match self.quorum_clients {
@@ -47,10 +47,10 @@ impl World {
             }
             None => self.list_for_start(machine, persisted.as_ref())?,
         };
-        Some(QuorumConfig {
+        Some(VotersConfig {
             restarts,
             persisted,
-            ..QuorumConfig::first(voters, format!("n{machine}"))
+            ..VotersConfig::first(voters, format!("n{machine}"))
         })
     }
 

@@ -14,7 +14,7 @@ use likewise_node::cluster::Cluster;
 use likewise_node::node::{Node, NodeThread};
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::voters::Voters;
-use likewise_replica::quorum::QuorumConfig;
+use likewise_replica::voters::VotersConfig;
 use likewise_server::api::{Api, ApiConfig};
 use likewise_server::http;
 use likewise_server::http::middleware::MiddlewareConfig;
@@ -77,7 +77,7 @@ impl Served {
     pub(crate) fn http_on(runtime: Runtime, limits: ServeLimits, voters: &[&str]) -> Self {
         let names = voters.iter().map(|&name| name.to_owned());
         let voters = Voters::new(names).ok();
-        let quorum = voters.map(|voters| QuorumConfig::first(voters, "test-node".to_owned()));
+        let quorum = voters.map(|voters| VotersConfig::first(voters, "test-node".to_owned()));
         Self::run_on(runtime, async move |stopped, bound| {
             let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
             bound.send(listener.local_addr().unwrap()).unwrap();
@@ -148,7 +148,7 @@ fn two_workers() -> Runtime {
     Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap()
 }
 
-fn cluster(quorum: Option<QuorumConfig>) -> (Cluster, NodeThread) {
+fn cluster(quorum: Option<VotersConfig>) -> (Cluster, NodeThread) {
     let state = Arc::new(State::new(Keys::for_tests()));
     let journal = None::<Journal<FileDisk>>;
     let (node, thread) =

@@ -243,7 +243,7 @@ impl HealthMonitor {
         let ours = self.serving.slots;
         let Some(known) = peers.links.get_mut(&link) else { return };
         let before = std::mem::replace(&mut known.view.slots, ours & theirs);
-        let has_changed = std::mem::replace(&mut known.served_by_peer, theirs) != theirs;
+        known.served_by_peer = theirs;
         let node = known.peer.node;
         let common = known.view.slots;
         if known.is_same_shard && !before.includes(&common) {
@@ -251,9 +251,7 @@ impl HealthMonitor {
             self.copy_again(node, peers, now);
         }
         self.contacts.of(node).common = common;
-        if has_changed {
-            peers.recount_votes();
-        }
+        peers.change_voters(|voters| voters.set_served(link, theirs));
     }
 
     /// Advances the [`Delivery`] to a peer. When the delivery ends, the peer gets a heartbeat at once, because the peer

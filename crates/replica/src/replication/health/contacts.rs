@@ -75,6 +75,14 @@ pub(crate) struct Contact {
     pub(super) slots_ahead: Option<Slots>,
 }
 
+/// The part of a [`Tally`] that a peer belongs to.
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+pub(super) enum Touch {
+    Out,
+    Excused,
+    In,
+}
+
 impl Contacts {
     /// The record of a peer, which is made if there is none.
     pub(crate) fn of(&mut self, node: NodeId) -> &mut Contact {
@@ -132,22 +140,13 @@ impl Contacts {
         since: Duration,
         now: Duration,
     ) -> Tally {
-        let mut tally = Tally::default();
-        for contact in members.iter().map(|node| &self.by_node[node]) {
-            let is_in_touch = contact.is_in_touch_since(since, now);
-            // A stalled peer repairs nothing, so the likes of third nodes don't come through it.
-            let is_stalled = contact.heartbeat(now) == Some(Heartbeat::Stalled)
-                && !mistake!("a stalled peer bridges a split");
-            let is_excused = now < contact.excused_until && contact.heard_at >= since;
-            if is_in_touch && !is_stalled {
-                tally.in_touch += 1;
-            } else if is_in_touch || is_excused {
-                tally.excused += 1;
-            } else {
-                tally.out_of_touch += 1;
-            }
+        let touches = members.iter().map(|node| self.by_node[node].touch(since, now));
+        let with = |touch| touches.clone().filter(|it| *it == touch).count();
+        Tally {
+            in_touch: with(Touch::In),
+            excused: with(Touch::Excused),
+            out_of_touch: with(Touch::Out),
         }
-        tally
     }
 
     /// Whether these nodes are more than half of the members of another shard, or that shard has no members.
@@ -219,6 +218,18 @@ impl Contact {
     /// Whether this node has caught up with the peer, and has lately had a sign that the peer's changes still arrive.
     pub(crate) fn is_in_touch(&self, now: Duration) -> bool {
         self.synced_at.is_some_and(|at| now < at + CONTACT_TIMEOUT)
+    }
+
+    /// A peer that this node has not heard from since the given time is out of touch.
+    pub(super) fn touch(&self, since: Duration, now: Duration) -> Touch {
+        // A stalled peer repairs nothing, so the likes of third nodes don't come through it.
+        let is_stalled = self.heartbeat(now) == Some(Heartbeat::Stalled)
+            && !mistake!("a stalled peer bridges a split");
+        match self.is_in_touch_since(since, now) {
+            true if !is_stalled => Touch::In,
+            false if now >= self.excused_until || self.heard_at < since => Touch::Out,
+            _ => Touch::Excused,
+        }
     }
 
     fn is_in_touch_since(&self, since: Duration, now: Duration) -> bool {

@@ -147,8 +147,7 @@ impl HealthMonitor {
         let Some(known) = peers.links.get(&link) else { return };
         let contact = self.contacts.of(known.peer.node);
         contact.is_same_shard = known.is_same_shard;
-        let list = peers.votes.list().filter(|_| known.is_same_shard);
-        contact.voter = list.and_then(|voters| voters.number(&known.peer.name));
+        contact.voter = peers.voters.number_of(&known.peer);
         contact.link_opened(known.peer.incarnation, known.direction, runtime.now);
         self.first_link.get_or_insert(runtime.now);
         self.review_soon();
@@ -174,7 +173,7 @@ impl HealthMonitor {
     /// When the next review is due. Without any peer, the health does not depend on time.
     #[inline]
     pub(crate) fn next_review(&self, peers: &Peers) -> Option<Duration> {
-        let has_news = peers.votes.changes != self.reviewed_votes;
+        let has_news = peers.voters.changes != self.reviewed_voters;
         if has_news { Some(Duration::ZERO) } else { self.next_review }
     }
 
@@ -229,7 +228,7 @@ impl HealthMonitor {
         self.vouch_for_learners(peers, runtime);
         let has_timer = !self.contacts.by_node.is_empty() || self.needs_peers();
         self.next_review = has_timer.then_some(self.next_heartbeat);
-        self.reviewed_votes = peers.votes.changes;
+        self.reviewed_voters = peers.voters.changes;
     }
 
     /// Takes the next step of the start, and returns what this node waits for. `None` if the start is over.

@@ -3,7 +3,7 @@
 //!
 //! This node sends each write set to the peers of its shard, in frames, and notes which frames each peer has
 //! acknowledged. A write has its copies when this node and the peers that have acknowledged it are in `min_copies` zones,
-//! and include a majority of the [voters](super::votes), if there are any.
+//! and include a majority of the [voters](crate::voters).
 //!
 //! If the voters are in enough zones, the other peers get the changes only from their outboxes, which costs less. While a
 //! slot moves, the voters of the other shard get the part of each write set that they confirm.
@@ -22,13 +22,14 @@ use likewise_state::slot::Slots;
 
 use super::Peers;
 use super::receivers::Receiver;
-use super::votes::{Vote, Votes};
 use crate::cluster::copies::count_zones;
 use crate::cluster::member::{Direction, LinkId, NodeId};
 use crate::limits::TICK_MIN;
 use crate::message::Message;
 use crate::replication::pending_copies::PendingCopies;
 use crate::replication::runtime::Runtime;
+use crate::voters::electorate::Voter;
+use crate::voters::table::VoterTable;
 
 /// How far one peer has come with the queue of write sets, which is divided into numbered *pieces*.
 ///
@@ -44,23 +45,22 @@ pub(crate) struct WriteSetProgress {
     confirmed: u64,
     /// When the next frame leaves, even if the last one has not been acknowledged by then.
     due: Duration,
-    /// The vote that the peer has had for all these frames.
-    vote: Option<Vote>,
+    /// The voter that the peer has been for all these frames.
+    voter: Option<Voter>,
 }
 
 impl WriteSetProgress {
-    pub(crate) const fn vote(&self) -> Option<&Vote> {
-        self.vote.as_ref()
-    }
-
-    /// Notes the present vote of the peer. If the earlier frames have not counted for all of it, the peer begins again at
-    /// the head of the queue.
-    pub(super) fn set_vote(&mut self, vote: Option<Vote>) {
-        let is_covered = |vote: Vote| self.vote.is_some_and(|before| before.covers(&vote));
-        if !vote.is_none_or(is_covered) && !mistake!("a vote counts for earlier write sets") {
+    /// Notes which voter the peer is now. If the earlier frames have not counted for that identity and all those slots, the peer
+    /// begins again at the head of the queue.
+    pub(super) fn set_voter(&mut self, voter: Option<Voter>) {
+        let is_covered = |now: Voter| {
+            self.voter
+                .is_some_and(|it| it.identity == now.identity && it.slots.includes(&now.slots))
+        };
+        if !voter.is_none_or(is_covered) && !mistake!("a vote counts for earlier write sets") {
             *self = Self::default();
         }
-        self.vote = vote;
+        self.voter = voter;
     }
 
     /// The peer has made all frames up to this one durable.
@@ -82,12 +82,12 @@ impl Receiver {
     ///
     /// A frame leaves at once if the peer has acknowledged the last one. Otherwise the write sets of a tick share a frame.
     /// That frame leaves before the outbox would send the same changes.
-    fn write_sets_due(&self, votes: &Votes, pending: &PendingCopies) -> Option<Duration> {
-        let WriteSetProgress { sent, in_flight, due, vote, .. } = &self.write_sets;
+    fn write_sets_due(&self, voters: &VoterTable, pending: &PendingCopies) -> Option<Duration> {
+        let WriteSetProgress { sent, in_flight, due, voter, .. } = &self.write_sets;
         let has_unsent = pending.len() > 0 && *sent < pending.end();
-        let is_needed = match vote {
-            Some(vote) => self.is_same_shard || vote.slots.intersects(pending.slots()),
-            None => self.is_same_shard && votes.need_other_zones,
+        let is_needed = match voter {
+            Some(voter) => self.is_same_shard || voter.slots.intersects(pending.slots()),
+            None => self.is_same_shard && voters.needs_other_zones,
         };
         if !has_unsent || !is_needed || !self.outbox.may_send() {
             return None;
@@ -111,22 +111,28 @@ impl Peers {
     /// Whether enough zones have the pieces before `end`, and enough voters of these slots. This node is counted, so the
     /// caller must check that the writes are on this node's disk.
     pub(crate) fn has_enough_copies(&self, end: u64, slots: &Slots) -> bool {
-        let has_majority = self.votes.carry(*slots, |vote| self.has_confirmed(vote, end));
+        let has_majority = self.voters.carry(*slots, |voter| self.has_confirmed(voter, end));
         (has_majority || mistake!("a write needs no voters"))
             && (!self.counts_voters() || self.has_enough_zones(end))
     }
 
     /// The numbers of the voters of this shard that have the pieces before `end`. This node has them if they `are_durable`.
     pub(crate) fn confirming_voters(&self, end: u64, are_durable: bool) -> BTreeSet<usize> {
-        let has_them =
-            |vote: &&Vote| self.has_confirmed(vote, end) && (are_durable || vote.link.is_some());
-        self.votes.electorates()[0].votes.iter().filter(has_them).map(|vote| vote.number).collect()
+        let has_them = |voter: &&Voter| {
+            self.has_confirmed(voter, end) && (are_durable || voter.link.is_some())
+        };
+        self.voters.electorates()[0]
+            .voters
+            .iter()
+            .filter(has_them)
+            .map(|voter| voter.number)
+            .collect()
     }
 
-    fn has_confirmed(&self, vote: &Vote, end: u64) -> bool {
+    fn has_confirmed(&self, voter: &Voter, end: u64) -> bool {
         let is_confirmed =
-            |peer: &Receiver| Some(peer.link) == vote.link && peer.write_sets.confirmed >= end;
-        vote.link.is_none() || self.receivers.get(&vote.node).is_some_and(is_confirmed)
+            |peer: &Receiver| Some(peer.link) == voter.link && peer.write_sets.confirmed >= end;
+        voter.link.is_none() || self.receivers.get(&voter.node()).is_some_and(is_confirmed)
     }
 
     fn has_enough_zones(&self, end: u64) -> bool {
@@ -145,12 +151,12 @@ impl Peers {
     ) {
         let mut frames = Vec::new();
         for (node, receiver) in &mut self.receivers.by_node {
-            let due = receiver.write_sets_due(&self.votes, pending).filter(|_| is_fit(*node));
+            let due = receiver.write_sets_due(&self.voters, pending).filter(|_| is_fit(*node));
             if due.is_none_or(|due| runtime.now < due) {
                 continue;
             }
             let Receiver { link, outbox, write_sets, is_same_shard, .. } = receiver;
-            let only = write_sets.vote.filter(|_| !*is_same_shard).map(|vote| vote.slots);
+            let only = write_sets.voter.filter(|_| !*is_same_shard).map(|voter| voter.slots);
             // A request leaves the queue when faster peers have confirmed it. This peer then never gets its write set.
             if write_sets.sent < pending.start() || only.is_some() {
                 outbox.ignore_write_sets();
@@ -201,6 +207,6 @@ impl Peers {
         is_fit: impl Fn(NodeId) -> bool,
     ) -> Option<Duration> {
         let fit = self.receivers.by_node.iter().filter(|(node, _)| is_fit(**node));
-        fit.filter_map(|(_, peer)| peer.write_sets_due(&self.votes, pending)).min()
+        fit.filter_map(|(_, peer)| peer.write_sets_due(&self.voters, pending)).min()
     }
 }

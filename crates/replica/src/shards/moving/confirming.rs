@@ -1,8 +1,8 @@
-//! How the [votes](crate::replication::peers::votes) for a slot move: the voters of two shards must never both be a majority.
+//! How the right to confirm a slot moves between [voters](crate::voters): the voters of two shards must never both be a majority.
 //!
 //! ```text
 //! old voter   confirms the slot ─> stops, when it stops serving ─> saves that ─> HandedOver
-//! new voter   serves the slot, and withholds its vote ─────────────────────────> confirms, after a majority of handovers
+//! new voter   serves the slot, and does not confirm it ────────────────────────> confirms, after a majority of handovers
 //! ```
 //!
 //! The nodes of both shards take writes all the time. Between the two majorities, a write waits for a few syncs.
@@ -26,10 +26,10 @@ use crate::cluster::member::LinkId;
 use crate::cluster::shard::Shard;
 use crate::message::moving::{Emptied, MoveMessage};
 use crate::replication::peers::Peers;
-use crate::replication::peers::votes::Vote;
 use crate::replication::runtime::Runtime;
+use crate::voters::electorate::Voter;
 
-/// Both sides of the change of votes.
+/// Both sides of that change.
 impl Moving {
     /// Takes the next steps. Peers hear of handovers only if this node `is_polling` for work.
     pub(super) fn advance_confirming(
@@ -44,7 +44,8 @@ impl Moving {
         let emptied = self.newly_emptied(peers);
         let handed_over = self.handed_over_by_all(peers);
         // A node on an old copy of its data may have forgotten that it has handed slots over.
-        let is_in_doubt = peers.votes.has_lost_data() && self.placement.needs_telling();
+        let is_in_doubt = peers.voters.local().is_some_and(|me| me.has_lost_data)
+            && self.placement.needs_telling();
         let doubted = if is_in_doubt { self.placement.serving } else { Slots::NONE };
         let has_changed = self.placement.change_voting(|voting| {
             voting.emptied.extend(emptied);
@@ -77,8 +78,8 @@ impl Moving {
     }
 
     /// What a voter has told under the present map. This node is left out.
-    pub(super) fn told_by(&self, vote: &Vote) -> Option<&PeerPlacement> {
-        let peer = self.peer_placements.get(&vote.link?)?;
+    pub(super) fn told_by(&self, voter: &Voter) -> Option<&PeerPlacement> {
+        let peer = self.peer_placements.get(&voter.link?)?;
         Some(peer)
             .filter(|peer| peer.map.is_some() && peer.map == self.placement.map_hash_if_saved())
     }
@@ -86,8 +87,8 @@ impl Moving {
     /// A shard that must hand slots over, and that lacks a linked majority with the present map.
     pub(super) fn shard_without_majority(&self, peers: &Peers) -> Option<&Shard> {
         self.other_voting_shards().find(|shard| {
-            let mut electorates = peers.votes.of_shard(shard);
-            !electorates.any(|it| it.count(|vote| self.told_by(vote).is_some()) >= it.majority())
+            let mut electorates = peers.voters.of_shard(shard);
+            !electorates.any(|it| it.has_majority(|voter| self.told_by(voter).is_some()))
         })
     }
 }
@@ -96,16 +97,16 @@ impl Moving {
 impl Moving {
     /// The withheld slots that this node may confirm now.
     fn handed_over_by_all(&self, peers: &Peers) -> Slots {
-        if !peers.votes.is_active() || self.placement.map_hash_if_saved().is_none() {
+        if !peers.voters.is_active() || self.placement.map_hash_if_saved().is_none() {
             return Slots::NONE;
         }
-        let handed_over = |vote: &Vote| {
-            let peer = vote.link.and_then(|link| self.peer_placements.get(&link));
+        let handed_over = |voter: &Voter| {
+            let peer = voter.link.and_then(|link| self.peer_placements.get(&link));
             peer.map_or(Slots::NONE, |peer| peer.handed_over)
         };
         let by_shard = |shard: &Shard| -> Slots {
             mistake!("one handover is enough" => return self.peer_placements.values().filter(|it| it.shard == *shard).map(|it| it.handed_over).collect());
-            peers.votes.of_shard(shard).map(|it| it.slots_of_majority(handed_over)).collect()
+            peers.voters.of_shard(shard).map(|it| it.slots_of_majority(handed_over)).collect()
         };
         let wanted = self.placement.serving & self.placement.owned();
         mistake!("the handovers of one shard are enough" => return wanted & self.other_voting_shards().map(by_shard).collect());
@@ -114,14 +115,14 @@ impl Moving {
 
     /// The closed shards whose voters have just given their last slots away.
     fn newly_emptied(&self, peers: &Peers) -> Emptied {
-        let has_nothing = |vote: &Vote| {
-            self.told_by(vote).is_some_and(|peer| {
+        let has_nothing = |voter: &Voter| {
+            self.told_by(voter).is_some_and(|peer| {
                 peer.held.is_ready && (peer.held.serving | peer.held.orphans).is_empty()
             })
         };
         let is_empty = |shard: &&Shard| {
             self.placement.owners.slots(shard).is_empty()
-                && peers.votes.of_shard(shard).any(|it| it.count(has_nothing) >= it.majority())
+                && peers.voters.of_shard(shard).any(|it| it.has_majority(has_nothing))
         };
         let emptied = self.other_voting_shards().filter(is_empty);
         emptied.map(|shard| (shard.clone(), self.placement.map().changes_of(shard))).collect()
@@ -158,11 +159,14 @@ impl Moving {
     /// of different shards.
     pub(super) fn wanted_on(&self, link: LinkId, peers: &Peers) -> Slots {
         let is_active =
-            peers.votes.is_active() || mistake!("a voter hands over before it is active");
+            peers.voters.is_active() || mistake!("a voter hands over before it is active");
         let known = peers.links.get(&link).filter(|it| is_active && it.peer.voters.is_some());
         let Some(known) = known.filter(|known| !known.is_same_shard) else { return Slots::NONE };
-        let vote = peers.receivers.get(&known.peer.node).and_then(|it| it.write_sets.vote());
-        vote.map_or(Slots::NONE, |vote| self.placement.owners.slots(&known.peer.shard) - vote.slots)
+        let voter =
+            peers.receivers.get(&known.peer.node).and_then(|it| peers.voters.voter_on(it.link));
+        voter.map_or(Slots::NONE, |voter| {
+            self.placement.owners.slots(&known.peer.shard) - voter.slots
+        })
     }
 
     /// Tells each voter of another shard which of the slots that it waits for this node has given up. The message is

@@ -23,7 +23,7 @@ use crate::limits::{HANDOVER_TIME_MAX, MOVE_RETRY_INTERVAL};
 use crate::replication::Replication;
 use crate::replication::outbox::Mark;
 use crate::replication::peers::Peers;
-use crate::replication::peers::votes::Vote;
+use crate::voters::electorate::Voter;
 
 /// The handover to one shard at a time.
 #[derive(Default)]
@@ -79,8 +79,9 @@ impl Moving {
         let own = &peers.copy_settings;
         let links = Vec::from_iter(nodes.filter_map(|node| Some(peers.receivers.get(&node)?.link)));
         if peers.counts_voters() && !mistake!("a move does not count voters") {
-            let is_among = |vote: &Vote| vote.link.is_some_and(|link| links.contains(&link));
-            let counts = peers.votes.of_shard(owner).map(|it| [it.count(is_among), it.majority()]);
+            let is_among = |voter: &Voter| voter.link.is_some_and(|link| links.contains(&link));
+            let counts =
+                peers.voters.of_shard(owner).map(|it| [it.count(is_among), it.known.majority()]);
             let [voters, majority] = counts.max().unwrap_or([0, 1]);
             if voters < majority {
                 return [voters, majority];
@@ -147,7 +148,7 @@ impl Moving {
         // A click that waits for voters may still be redone, which this node can do only while it has the slot.
         if self.handover.marks.is_empty()
             && pending_copies.has_request_for(&paused)
-            && peers.votes.reach(&paused)
+            && peers.voters.reach(&paused)
         {
             return;
         }

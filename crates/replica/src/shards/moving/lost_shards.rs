@@ -16,8 +16,8 @@ use crate::replication::peers::Peers;
 impl Moving {
     /// Saves the voters of each other shard that confirms slots.
     pub(super) fn note_voters_of_shards(&mut self, peers: &Peers) {
-        let others = peers.votes.electorates().iter().skip(1);
-        let others = others.filter(|it| !it.slots_of_majority(|vote| vote.slots).is_empty());
+        let others = peers.voters.electorates().iter().skip(1);
+        let others = others.filter(|it| !it.slots_confirmed_by(|_| true).is_empty());
         let seen = Vec::from_iter(others.map(|electorate| {
             let changes = self.placement.map().changes_of(&electorate.shard);
             let nodes = electorate.known.nodes().map(|node| node.0).collect();
@@ -47,7 +47,7 @@ impl Moving {
 
     /// What empty voters of this shard must wait for, as far as other shards are concerned.
     pub(super) fn wait_for_shards(&self, peers: &Peers) -> Option<Wait> {
-        let own = peers.votes.electorates().first()?;
+        let own = peers.voters.own()?;
         let placement = &self.placement;
         let others = self.peer_placements.iter().filter(|(_, it)| it.shard != placement.shard);
         let is_lost = |seen: &SeenVoters| {
@@ -64,6 +64,6 @@ impl Moving {
                 _ => has_heard = true,
             }
         }
-        (peers.votes.has_shards && !has_heard).then_some(Wait::Slots)
+        (peers.voters.has_shards && !has_heard).then_some(Wait::Slots)
     }
 }

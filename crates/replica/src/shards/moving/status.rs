@@ -96,7 +96,7 @@ impl Moving {
     pub(crate) fn status(&self, Replication { peers, runtime, .. }: &Replication) -> MoveStatus {
         let placement = &self.placement;
         let (owned, serving) = (placement.owned(), placement.serving);
-        let is_voting = peers.counts_voters() && peers.votes.is_active();
+        let is_voting = peers.counts_voters() && peers.voters.is_active();
         let complete = if is_voting { placement.confirming() } else { serving };
         let status = MoveStatus {
             map: placement.map().clone(),

@@ -1,7 +1,7 @@
 //! Voter identities: a voter that lost its data becomes active only after it has caught up.
 
 use likewise_replica::cluster::identities::PersistedIdentities;
-use likewise_replica::quorum::status::VoterStatus;
+use likewise_replica::voters::VoterStatus;
 
 use super::*;
 

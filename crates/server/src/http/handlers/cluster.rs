@@ -12,8 +12,8 @@ use likewise_node::cluster::MemberView;
 use likewise_node::cluster::ShardView;
 use likewise_node::cluster::status::verdict::{SyncState, Verdict};
 use likewise_replica::cluster::health::Health;
-use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::request::majority::ReplyStatus;
+use likewise_replica::voters::VoterStatus;
 use serde::Serialize;
 use utoipa::ToSchema;
 

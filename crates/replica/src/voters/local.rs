@@ -1,4 +1,4 @@
-//! This node as a voter: when its replies count.
+//! This node as a voter: when its confirmations and replies count.
 //!
 //! A voter *is* its data: majorities rely on what it has replied to earlier. So a node that has lost its data, or
 //! came back with an old copy, must not reply before it has caught up.
@@ -19,7 +19,7 @@
 //!
 //! The syncing voter copies only from voters that have said that they know of its new identity. Whatever such a voter has
 //! merged before the copy is in the copy. Whatever it merges later can't be counted together with a reply of the former
-//! identity, because it has told the coordinator of the new identity by then.
+//! identity, because it has told the writer of the new identity by then.
 //!
 //! **Without any active voter** to copy from, an empty voter would found its shard. It first
 //! [makes sure](crate::replication::health) that no other node knows of earlier likes.
@@ -39,23 +39,51 @@ use crate::cluster::identities::{PersistedIdentities, VoterIdentities, VoterIden
 use crate::cluster::member::NodeId;
 use crate::limits::{CLAIM_INTERVAL, COPY_RETRY_INTERVAL, RESUME_TIMEOUT};
 use crate::output::BatchId;
-use crate::quorum::status::VoterStatus;
 
 /// How many new identities a node claims in a row if another node outbids each of them, as happens when two nodes have the
 /// same name. Then the node waits for [`CLAIM_INTERVAL`].
 const CLAIMS_IN_A_ROW: u32 = 3;
 
+/// The status of a node as a voter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum VoterStatus {
+    /// It was restarted with its data, and waits until enough other voters know that.
+    Resuming,
+    /// It has lost its data, and copies the state of other voters.
+    Syncing,
+    /// It makes durable what it has copied.
+    Persisting,
+    /// Its replies count.
+    Active,
+}
+
+impl VoterStatus {
+    /// The name that the API uses.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Resuming => "resuming",
+            Self::Syncing => "fresh",
+            Self::Persisting => "settling",
+            Self::Active => "active",
+        }
+    }
+}
+
 /// This node as a voter.
-pub(super) struct LocalVoter {
+pub(crate) struct LocalVoter {
     /// Its number on the list of voters.
-    pub(super) number: usize,
+    pub(crate) number: usize,
     node: NodeId,
     restarts: u64,
-    pub(super) identity: VoterIdentity,
-    pub(super) status: VoterStatus,
+    pub(crate) identity: VoterIdentity,
+    pub(crate) status: VoterStatus,
     /// The identities that are on the disk. Only these are told to others.
-    pub(super) durable: PersistedIdentities,
-    has_unsaved: bool,
+    pub(super) durable: VoterIdentities,
+    /// Whether the disk says that this node's data holds everything that the voter has ever confirmed.
+    is_complete: bool,
+    /// Whether the next batch is to save voter identities.
+    pub(crate) has_unsaved: bool,
     /// Identities on their way to the disk.
     saving: VecDeque<(BatchId, PersistedIdentities)>,
     /// The voters whose state has been copied since the last claim, and whether each was active then.
@@ -67,22 +95,22 @@ pub(super) struct LocalVoter {
     /// Whether another node has taken over as this voter while this one was active.
     is_replaced: bool,
     /// Whether the node has heard of a later identity of this voter, and has not been active since.
-    pub(super) has_lost_data: bool,
+    pub(crate) has_lost_data: bool,
 }
 
 impl LocalVoter {
-    /// The voter of a node that has just started with `durable` on its disk. Its identity is added to `known`.
+    /// The voter of a node that has just started with `known` and `is_complete` on its disk. Its identity is added to `known`.
     pub(super) fn new(
         number: usize,
         node: NodeId,
         restarts: u64,
-        durable: PersistedIdentities,
+        is_complete: bool,
         known: &mut VoterIdentities,
     ) -> Self {
         let last = known.of(number);
         // The node keeps its generation only if the saved identity is its own, its data was complete, and its count of
         // restarts has grown. In any other case the data may lack something that the voter has confirmed.
-        let resumes = last.node == node && durable.is_complete && restarts > last.restarts;
+        let resumes = last.node == node && is_complete && restarts > last.restarts;
         let mut voter = Self {
             number,
             node,
@@ -91,10 +119,8 @@ impl LocalVoter {
             status: VoterStatus::Resuming,
             has_unsaved: true,
             // The node tells no identities before its first save, which has the new count of restarts.
-            durable: PersistedIdentities {
-                identities: VoterIdentities::empty(known.len()),
-                ..durable
-            },
+            durable: VoterIdentities::empty(known.len()),
+            is_complete,
             saving: VecDeque::new(),
             copied: BTreeMap::new(),
             requested: BTreeMap::new(),
@@ -126,11 +152,6 @@ impl LocalVoter {
         self.has_unsaved = true;
     }
 
-    /// Whether the next batch is to save voter identities.
-    pub(super) const fn has_unsaved(&self) -> bool {
-        self.has_unsaved
-    }
-
     /// The bytes that are to be saved with this batch.
     pub(super) fn save(
         &mut self,
@@ -152,7 +173,7 @@ impl LocalVoter {
     pub(super) fn saved(&mut self, batch: BatchId) -> bool {
         let mut is_new = false;
         while let Some((_, saved)) = self.saving.pop_front_if(|(with, _)| *with <= batch) {
-            self.durable = saved;
+            (self.durable, self.is_complete) = (saved.identities, saved.is_complete);
             is_new = true;
         }
         is_new
@@ -178,34 +199,28 @@ impl LocalVoter {
         }
     }
 
-    /// Chooses whom to ask for a copy now, among the voters that know of this node's identity: each comes with its
-    /// own identity, and whether it is active.
-    pub(super) fn request_copies(
+    /// Whether to ask a voter for a copy now. The voter knows of this node's identity, and has this identity itself.
+    pub(super) fn asks_for_copy(
         &mut self,
-        voters: impl Iterator<Item = (usize, VoterIdentity, bool)>,
+        voter: usize,
+        identity: VoterIdentity,
+        is_active: bool,
         now: Duration,
-    ) -> Vec<usize> {
-        let is_copying = matches!(self.status, VoterStatus::Syncing | VoterStatus::Resuming);
-        if !is_copying || !self.is_identity_durable() {
-            return Vec::new();
-        }
-        let is_syncing = self.status == VoterStatus::Syncing;
-        let mut chosen = Vec::new();
-        for (voter, identity, is_active) in voters {
-            let copied = self.copied.get(&voter);
-            let is_missing =
-                copied.is_none_or(|(_, was_active)| is_syncing && is_active && !was_active);
-            let requested = self.requested.get(&voter);
-            if is_missing && requested.is_none_or(|&(_, at)| now >= at + COPY_RETRY_INTERVAL) {
-                self.requested.insert(voter, (identity, now));
-                chosen.push(voter);
-            }
-        }
-        chosen
+    ) -> bool {
+        let is_missing = match (self.status, self.copied.get(&voter)) {
+            (VoterStatus::Syncing | VoterStatus::Resuming, None) => true,
+            (VoterStatus::Syncing, Some((_, was_active))) => is_active && !was_active,
+            _ => false,
+        };
+        let is_due =
+            self.requested.get(&voter).is_none_or(|&(_, at)| now >= at + COPY_RETRY_INTERVAL);
+        let asks = is_missing && is_due && self.is_identity_durable();
+        self.requested.extend(asks.then_some((voter, (identity, now))));
+        asks
     }
 
-    pub(super) fn is_identity_durable(&self) -> bool {
-        self.durable.identities.of(self.number) == self.identity
+    fn is_identity_durable(&self) -> bool {
+        self.durable.of(self.number) == self.identity
     }
 
     /// Whether nothing keeps this node from replying.
@@ -220,15 +235,13 @@ impl LocalVoter {
     /// and then lost its disk, the peer could be the only node that remembers the identity. The successor of this node asks
     /// only voters, so it could claim a smaller identity, and the peer would reject its replies.
     pub(super) fn identities_for(&self, is_voter: bool) -> VoterIdentities {
-        let identities = self.durable.identities.clone();
+        let identities = self.durable.clone();
         let is_new = matches!(self.status, VoterStatus::Syncing | VoterStatus::Persisting)
             && self.is_identity_durable();
         if is_new && !is_voter { identities.without(self.number) } else { identities }
     }
 
     /// Goes on to the next status if it can. Whether anything has changed for the other nodes.
-    ///
-    /// `may_found` says whether this node may become active without a copy from an active voter.
     pub(super) fn advance(
         &mut self,
         known: &mut VoterIdentities,
@@ -247,37 +260,41 @@ impl LocalVoter {
             self.copied.iter().all(|(&voter, &(identity, _))| known.of(voter) == identity),
             "only copies from the latest identity of a voter count"
         );
-        let (copied, majority) = (self.copied.len(), known.majority());
-        let has_all = copied + 1 == known.len();
         match self.status {
-            VoterStatus::Resuming => {
-                let trusts_data = now >= RESUME_TIMEOUT && copied + 1 >= majority;
-                if has_all || copied >= majority || trusts_data {
-                    self.status = VoterStatus::Active;
-                }
+            VoterStatus::Resuming if self.has_copied_enough(known, may_found, now) => {
+                self.status = VoterStatus::Active
             }
-            VoterStatus::Syncing => {
-                let active = self.copied.values().filter(|(_, is_active)| *is_active).count();
-                let has_all = has_all && (active > 0 || may_found);
-                mistake!("a wiped voter is active at once" => let has_all = has_all || self.identity.generation > 1);
-                if has_all || active >= majority {
-                    self.status = VoterStatus::Persisting;
-                    mistake!("a voter is active before its copy is on disk" => self.status = VoterStatus::Active);
-                    self.has_unsaved = true;
-                }
+            VoterStatus::Syncing if self.has_copied_enough(known, may_found, now) => {
+                self.status = VoterStatus::Persisting;
+                mistake!("a voter is active before its copy is on disk" => self.status = VoterStatus::Active);
+                self.has_unsaved = true;
             }
             // The journal writes `is_complete` after the entries of its batch, so the copied entries are on the disk too.
-            VoterStatus::Persisting if self.durable.is_complete => {
+            VoterStatus::Persisting if self.is_complete => {
                 self.status = VoterStatus::Active;
             }
-            VoterStatus::Persisting | VoterStatus::Active => {}
+            _ => {}
         }
         self.has_lost_data &= self.status != VoterStatus::Active;
         assert!(
-            self.status != VoterStatus::Active || self.durable.is_complete,
+            self.status != VoterStatus::Active || self.is_complete,
             "a voter is active only when its disk says that its data is complete"
         );
         before != (self.status, self.identity)
+    }
+
+    /// Decides when an empty or restarted voter may confirm writes, once its copies are on its disk. The head of this file
+    /// has the reasons. `may_found` says whether no other node knows of earlier likes in this shard.
+    fn has_copied_enough(&self, known: &VoterIdentities, may_found: bool, now: Duration) -> bool {
+        let (copied, majority) = (self.copied.len(), known.majority());
+        let has_all = copied + 1 == known.len();
+        if self.status == VoterStatus::Resuming {
+            let trusts_data = now >= RESUME_TIMEOUT && copied + 1 >= majority;
+            return has_all || copied >= majority || trusts_data;
+        }
+        mistake!("a wiped voter is active at once" => if self.identity.generation > 1 { return true });
+        let active = self.copied.values().filter(|(_, is_active)| *is_active).count();
+        active >= majority || has_all && (active > 0 || may_found)
     }
 
     /// A later identity of this voter is known: another node has taken over, or this one runs on an older copy of the

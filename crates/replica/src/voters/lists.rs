@@ -11,8 +11,8 @@
 
 use likewise_state::mistake;
 
-use super::identities::{PersistedIdentities, VoterIdentity};
-use super::voters::Voters;
+use crate::cluster::identities::{PersistedIdentities, VoterIdentity};
+use crate::cluster::voters::Voters;
 
 /// What a node notes before it runs with a list.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,7 +34,8 @@ impl NotedLists {
         Self { last: list.clone(), binding: vec![list] }
     }
 
-    /// The notes for a start of the node `name` with the list `voters`. `noted` and `identities` are from its data folder.
+    /// Decides whether the list may change. Returns the notes for a start of the node `name` with the list `voters`.
+    /// `noted` and `identities` are from its data folder.
     ///
     /// # Errors
     /// If the node must refuse the list.

@@ -1,0 +1,143 @@
+//! The requests of clients that wait for voters: how each begins, and how it is answered or given up.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use likewise_state::length::CausalLength;
+
+use crate::limits::{OPERATIONS_CHECK_INTERVAL, OPERATIONS_MAX};
+use crate::quorum::Quorum;
+use crate::quorum::read::{QuorumRead, ReadId};
+use crate::quorum::status::reply_statuses;
+use crate::quorum::write::Target;
+use crate::replication::Replication;
+use crate::request::answer::{Answer, Durable};
+use crate::request::error::RequestError;
+use crate::request::id::{Origin, RequestId};
+use crate::request::majority::{Agreed, Level, NoMajority};
+use crate::request::write::{Writes, Written};
+
+/// A client's request that waits for voters.
+pub(super) struct PendingOperation {
+    pub(super) level: Level,
+    pub(super) timeout: Duration,
+    deadline: Duration,
+    /// `None` before the first step.
+    pub(super) step: Option<Step>,
+    /// How many rounds it has taken so far.
+    pub(super) rounds: u32,
+    /// The only write of the request. A reader has one only while it writes a length back.
+    pub(super) writes: Writes,
+    pub(super) is_reader: bool,
+    /// For the unlike of a group, the version of the group that the voters have reported.
+    pub(super) group_length: Option<CausalLength>,
+}
+
+/// What a client's request waits for.
+#[derive(Clone, Copy)]
+pub(super) enum Step {
+    Read(ReadId),
+    /// The confirmation of a write set. Only a like or an unlike has a target.
+    Write(Option<Target>),
+}
+
+impl Quorum {
+    /// Takes the request of a client, which is a read if it has no writes.
+    pub(super) fn admit(
+        &mut self,
+        request: RequestId,
+        (level, timeout): (Level, Duration),
+        writes: Writes,
+        replication: &Replication,
+    ) -> Result<(), RequestError> {
+        if replication.peers.voters.list().is_none() {
+            return Err(RequestError::NoVoters);
+        }
+        if replication.peers.voters.has_shards {
+            return Err(RequestError::HasShards);
+        }
+        if self.operations.len() >= OPERATIONS_MAX {
+            return Err(RequestError::Overloaded);
+        }
+        let deadline = replication.now() + timeout;
+        self.next_check = self.next_check.min(deadline);
+        let pending = PendingOperation {
+            level,
+            timeout,
+            deadline,
+            step: None,
+            rounds: 0,
+            is_reader: writes.is_empty(),
+            writes,
+            group_length: None,
+        };
+        self.operations.insert(request, pending);
+        Ok(())
+    }
+
+    /// Answers a client whose write is done or has failed, or who has written a length back. Forgets the request.
+    pub(super) fn finish(
+        &mut self,
+        request: RequestId,
+        result: Result<Written, RequestError>,
+        replication: &mut Replication,
+    ) {
+        let Some(pending) = self.operations.remove(&request) else { return };
+        let PendingOperation { rounds, is_reader, group_length, .. } = pending;
+        let answer = if is_reader {
+            Answer::Quorum(result.map(|written| Agreed::on_length(written.value.length(), rounds)))
+        } else {
+            Answer::Write(result.map(|written| {
+                let value = group_length.map_or(written.value, Into::into);
+                Durable { outcomes: vec![Ok(Written { value, ..written })], rounds }
+            }))
+        };
+        replication.answer(Origin::Client(request), answer);
+    }
+
+    /// Gives up the requests that have timed out, and retries the reads that no reply has come for.
+    #[inline]
+    pub(crate) fn tick(&mut self, replication: &mut Replication) {
+        let now = replication.now();
+        if self.operations.is_empty() || now < self.next_check {
+            return;
+        }
+        let late = self.operations.iter().filter(|(_, pending)| pending.deadline <= now);
+        for request in Vec::from_iter(late.map(|(&request, _)| request)) {
+            self.give_up(request, false, replication);
+        }
+        self.advance_reads(replication);
+        let deadlines = self.operations.values().map(|pending| pending.deadline);
+        let first_due = deadlines.chain(self.reads.values().map(QuorumRead::due)).min();
+        self.next_check = first_due.unwrap_or(Duration::MAX).max(now + OPERATIONS_CHECK_INTERVAL);
+    }
+
+    /// Tells a client that the voters have not agreed in time.
+    pub(super) fn give_up(
+        &mut self,
+        request: RequestId,
+        is_contended: bool,
+        replication: &mut Replication,
+    ) {
+        let Some(pending) = self.operations.get_mut(&request) else { return };
+        // A write that was sent may still reach a majority after the error, and the client must be told so.
+        let (replied, may_take_effect): (BTreeSet<usize>, bool) = match pending.step {
+            Some(Step::Read(id)) => (self.leave_read(id, request), false),
+            _ if let Some(confirmed) = replication.abandon_write(request) => {
+                (confirmed, !pending.is_reader)
+            }
+            // No voter has been asked yet, because this node still removes the likes of an erased user, or pauses writes.
+            _ => return pending.deadline = replication.now() + pending.timeout,
+        };
+        let majority = replication.peers.voters.electorates()[0].known.majority();
+        if may_take_effect && replied.len() >= majority {
+            // The zones or the disk of this node are late.
+            return self.finish(request, Err(RequestError::CopiesUnconfirmed), replication);
+        }
+        self.metrics.contended += u64::from(is_contended);
+        self.metrics.timed_out += u64::from(!is_contended);
+        let voters = reply_statuses(&replied, &replication.peers);
+        let why = NoMajority { majority, voters, may_take_effect, is_contended };
+        self.finish(request, Err(RequestError::NoMajority(why)), replication);
+    }
+}
