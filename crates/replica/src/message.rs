@@ -75,9 +75,11 @@ mod repair;
 mod quorum;
 mod forwarded;
 mod write_set;
+mod heartbeat;
 mod pull;
 
 pub use forwarded::Numbered;
+pub use heartbeat::Heartbeat;
 pub use pull::{Pull, Pulled};
 pub use write_set::WriteSet;
 
@@ -122,8 +124,8 @@ pub enum Message {
     },
     /// The heartbeat of the sender.
     Heartbeat {
-        /// The digest, or a reserved value if the sender is stalled or has not caught up.
-        root: Digest,
+        /// Whether the sender is fit, and then its digest.
+        state: Heartbeat,
         /// The health of the sender.
         standing: Standing,
         /// Whether the sender's outbox has dropped entries since the last heartbeat.
@@ -303,8 +305,8 @@ impl Message {
                 bytes.extend_from_slice(chunk);
             }
             Self::Ack { frame } => put_varint(&mut bytes, *frame),
-            Self::Heartbeat { root, standing, has_gap, shard_size } => {
-                bytes.extend_from_slice(&root.to_bytes());
+            Self::Heartbeat { state, standing, has_gap, shard_size } => {
+                bytes.extend_from_slice(&state.to_digest().to_bytes());
                 bytes.extend([*standing as u8, u8::from(*has_gap), *shard_size]);
             }
             Self::CatchUp(pass) => bytes.extend([u8::from(pass.is_copying), pass.percent]),
@@ -479,7 +481,7 @@ impl Message {
                 Self::WriteSet { frame: reader.varint()?, write_set: WriteSet::read(&mut reader)? }
             }
             26 => Self::Newer { frame: reader.varint()?, delta: delta(&mut reader)? },
-            27 => heartbeat(&mut reader)?,
+            27 => heartbeat::read(&mut reader)?,
             28 => Self::Pull(Box::new(Pull::read(&mut reader)?)),
             29 => Self::Pulled(read_postcard(&mut reader, |_| true)?),
             30 => Self::Clicks,
@@ -489,18 +491,6 @@ impl Message {
         };
         if reader.is_at_end() { Ok(message) } else { Err(reader.error(DecodeCause::TrailingBytes)) }
     }
-}
-
-fn heartbeat(reader: &mut Reader<'_>) -> Result<Message, DecodeError> {
-    let root = Digest::from_bytes(reader.array()?);
-    let standing = Standing::ALL.get(usize::from(reader.byte()?));
-    let &standing = standing.ok_or_else(|| reader.error(DecodeCause::NumberTooLarge))?;
-    Ok(Message::Heartbeat {
-        root,
-        standing,
-        has_gap: reader.byte()? != 0,
-        shard_size: reader.byte()?,
-    })
 }
 
 fn put_postcard(bytes: &mut Vec<u8>, value: &impl Serialize) {

@@ -45,6 +45,8 @@ use crate::replication::recent::RecentChanges;
 use crate::replication::shared_batch::SharedBatch;
 use crate::request::answer::Answer;
 use crate::request::id::{Origin, RequestId};
+use crate::request::majority::Consistency;
+use crate::request::write::Writes;
 use crate::shards::forwarding::Forwarding;
 use crate::shards::moving::Moving;
 use crate::shards::moving::placement::Saved;
@@ -199,11 +201,9 @@ impl Replica {
             Input::Write { request, writes } => self.write(request, writes),
             Input::Merged { request, merged } => self.accept_merged(request, merged),
             Input::Coordinate { request, operation, timeout } => {
-                if let Err(error) =
-                    self.quorum.begin_read(request, operation, timeout, &mut self.replication)
-                {
-                    self.replication.answer(Origin::Client(request), Answer::Quorum(Err(error)));
-                }
+                let terms = Consistency::Majority(operation.level, timeout);
+                let writes = Writes::default().with_consistency(terms);
+                self.quorum.begin(request, Some(operation), writes, &mut self.replication);
             }
             Input::Ask { request, question } => self.ask(Origin::Client(request), question),
             Input::Map(map) => {
@@ -366,7 +366,7 @@ impl Replica {
             }
             Ok(Message::Chunk { frame, first, chunk }) => (frame, Entries::Chunk { first, chunk }),
             Ok(message) if message.is_quorum() => {
-                return self.quorum_message(link, message);
+                return self.quorum.received(link, message, &mut self.replication);
             }
             Ok(message @ (Message::Forward { .. } | Message::Forwarded { .. })) => {
                 return self.forwarding_message(link, &message);
@@ -377,8 +377,8 @@ impl Replica {
                 });
             }
             Ok(message) if message.is_repair() => {
-                let Replication { repair, health, peers, runtime, .. } = &mut self.replication;
-                return repair.received(link, message, health, peers, runtime);
+                let (repair, mut around) = self.replication.repair();
+                return repair.received(link, message, &mut around);
             }
             Ok(message) => return self.replication.received(link, message),
             Err(error) => {
@@ -387,19 +387,6 @@ impl Replica {
         };
         self.replication
             .frame_received(link, ReceivedFrame { number, entries, paused_until: None });
-    }
-
-    fn quorum_message(&mut self, link: LinkId, message: Message) {
-        match self.replication.peers.links.get(&link) {
-            Some(known) if message.may_come_in(known.direction) => {
-                self.quorum.received(link, message, &mut self.replication);
-            }
-            Some(_) => {
-                let reason = format!("{} in the wrong direction", message.name());
-                self.replication.runtime.close(link, reason);
-            }
-            None => {}
-        }
     }
 
     /// Gives the journal the next batch, if it can take one. The voter identities and the placement travel with a batch,

@@ -56,7 +56,7 @@ use crate::replication::peers::Peers;
 use crate::replication::pending_copies::PendingCopies;
 use crate::replication::receiving::ReceivedFrame;
 use crate::replication::recent::RecentChanges;
-use crate::replication::repair::Repair;
+use crate::replication::repair::{Repair, Surroundings};
 use crate::replication::runtime::Runtime;
 use crate::replication::shared_batch::SharedBatch;
 use crate::replication::sweeping::Sweeping;
@@ -260,6 +260,12 @@ impl Replication {
         self.repair.link_closed(link);
     }
 
+    /// The repair, with what it works on.
+    pub(crate) const fn repair(&mut self) -> (&mut Repair, Surroundings<'_>) {
+        let Self { repair, health, peers, runtime, .. } = self;
+        (repair, Surroundings { health, peers, runtime })
+    }
+
     /// The next message to a peer.
     #[inline]
     pub(crate) fn poll(&mut self) -> Option<Output> {
@@ -270,12 +276,13 @@ impl Replication {
             // Write sets go first, because clients wait for them.
             if self.pending_copies.len() > 0 {
                 let now = self.now();
-                let is_fit = |node| self.health.contacts.takes_part(node, now);
+                let is_fit = |node| self.health.gets_write_sets(node, now);
                 self.peers.send_write_sets(&self.pending_copies, is_fit, &mut self.runtime);
             }
             self.health.tell_gaps(&mut self.peers, &mut self.runtime);
             self.peers.receivers.advance(self.runtime.memory, &mut self.runtime);
-            self.repair.advance(&mut self.health, &mut self.peers, &mut self.runtime);
+            let (repair, mut around) = self.repair();
+            repair.advance(&mut around);
             self.runtime.outputs.pop_front()
         })
     }
@@ -287,7 +294,7 @@ impl Replication {
         let repair = self.repair.next_deadline(&self.peers, &self.runtime);
         let sweep = self.sweeping.next_deadline(&self.state);
         let copies = self.pending_copies.first().map(|first| {
-            let is_fit = |node| self.health.contacts.takes_part(node, self.now());
+            let is_fit = |node| self.health.gets_write_sets(node, self.now());
             let send_at = self.peers.next_write_sets_at(&self.pending_copies, is_fit);
             send_at.map_or(first.deadline, |at| at.min(first.deadline))
         });

@@ -7,7 +7,7 @@ use likewise_replica::cluster::health::{CatchUp, Standing};
 use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::input::Input;
 use likewise_replica::limits::CONTEXTS_MAX;
-use likewise_replica::message::{Message, WriteSet};
+use likewise_replica::message::{Heartbeat, Message, WriteSet};
 use likewise_replica::output::{BatchId, Output};
 use likewise_replica::replica::Replica;
 use likewise_replica::request::id::RequestId;
@@ -86,7 +86,12 @@ fn message_seeds() -> Vec<Vec<u8>> {
         Message::Newer { frame: 1, delta: some_likes(0, 5) },
         Message::Chunk { frame: 1, first: true, chunk: vec![1, 0] },
         Message::Ack { frame: 127 },
-        Message::Heartbeat { root, standing: Standing::Vouching, has_gap: true, shard_size: 3 },
+        Message::Heartbeat {
+            state: Heartbeat::Fit(root),
+            standing: Standing::Vouching,
+            has_gap: true,
+            shard_size: 3,
+        },
         Message::CatchUp(CatchUp { is_copying: true, percent: 40 }),
         Message::Compare { salt: 7, root, fingerprints: Box::new([3; 128]) },
         Message::Equal { bootstrapped: true },

@@ -47,7 +47,10 @@ impl Side {
             }
             Message::Moving(message) => format!("{message:?}"),
             Message::WriteSet { .. } | Message::Newer { .. } => format!("{message:?}"),
-            Message::Heartbeat { .. } => format!("{message:?}"),
+            Message::Heartbeat { state, standing, has_gap, shard_size } => format!(
+                "Heartbeat {{ root: {:?}, standing: {standing:?}, has_gap: {has_gap}, shard_size: {shard_size} }}",
+                state.to_digest()
+            ),
             Message::Pull(_) | Message::Pulled(_) => format!("{message:?}"),
             Message::SketchSlots { salt, slots, entries }
             | Message::PushSlots { salt, slots, entries } => {

@@ -32,27 +32,23 @@ pub(super) fn state_copied(reader: &mut Reader<'_>) -> Result<Message, DecodeErr
 
 /// Appends the fields of a quorum message.
 pub(super) fn put_quorum_message(bytes: &mut Vec<u8>, message: &Message) {
+    bytes.extend(message.voters_hash().into_iter().flat_map(u64::to_le_bytes));
     match message {
-        Message::VoterRequests { voters_hash, requests } => {
-            bytes.extend_from_slice(&voters_hash.to_le_bytes());
+        Message::VoterRequests { requests, .. } => {
             requests.iter().for_each(|request| request.put(bytes));
         }
-        Message::VoterReplies { voters_hash, replies } => {
-            bytes.extend_from_slice(&voters_hash.to_le_bytes());
+        Message::VoterReplies { replies, .. } => {
             replies.iter().for_each(|reply| reply.put(bytes));
         }
-        Message::Identities { voters_hash, is_active, identities } => {
-            bytes.extend_from_slice(&voters_hash.to_le_bytes());
+        Message::Identities { is_active, identities, .. } => {
             bytes.push(u8::from(*is_active));
             identities.put(bytes);
         }
-        Message::CopyState { voters_hash, generation, digests } => {
-            bytes.extend_from_slice(&voters_hash.to_le_bytes());
+        Message::CopyState { generation, digests, .. } => {
             put_varint(bytes, *generation);
             digests.iter().for_each(|digest| bytes.extend_from_slice(&digest.to_bytes()));
         }
-        Message::StateCopied { voters_hash, generation, is_active } => {
-            bytes.extend_from_slice(&voters_hash.to_le_bytes());
+        Message::StateCopied { generation, is_active, .. } => {
             put_varint(bytes, *generation);
             bytes.push(u8::from(*is_active));
         }

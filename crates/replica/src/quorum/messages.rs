@@ -22,9 +22,15 @@ impl Quorum {
         message: Message,
         replication: &mut Replication,
     ) {
+        let Some(known) = replication.peers.links.get(&link) else { return };
         let voters = &replication.peers.voters;
         let is_accepted = voters.accepts(link, &message);
         match message {
+            _ if !message.may_come_in(known.direction) => {
+                replication
+                    .runtime
+                    .close(link, format!("{} in the wrong direction", message.name()));
+            }
             Message::VoterRequests { requests, .. } if is_accepted && voters.is_active() => {
                 requests.into_iter().for_each(|it| self.execute(Some(link), it, replication));
             }

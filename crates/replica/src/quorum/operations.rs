@@ -14,13 +14,13 @@ use crate::replication::Replication;
 use crate::request::answer::{Answer, Durable};
 use crate::request::error::RequestError;
 use crate::request::id::{Origin, RequestId};
-use crate::request::majority::{Agreed, Level, NoMajority};
+use crate::request::majority::{Agreed, Consistency, Level, NoMajority, Operation};
 use crate::request::write::{Writes, Written};
 
 /// A client's request that waits for voters.
 pub(super) struct PendingOperation {
     pub(super) level: Level,
-    pub(super) timeout: Duration,
+    timeout: Duration,
     deadline: Duration,
     /// `None` before the first step.
     pub(super) step: Option<Step>,
@@ -42,24 +42,18 @@ pub(super) enum Step {
 }
 
 impl Quorum {
-    /// Takes the request of a client, which is a read if it has no writes.
-    pub(super) fn admit(
+    /// Begins a request, which has either a `read` or one write. `writes` has the level and the timeout in both cases.
+    pub(crate) fn begin(
         &mut self,
         request: RequestId,
-        (level, timeout): (Level, Duration),
+        read: Option<Operation>,
         writes: Writes,
-        replication: &Replication,
-    ) -> Result<(), RequestError> {
-        if replication.peers.voters.list().is_none() {
-            return Err(RequestError::NoVoters);
-        }
-        if replication.peers.voters.has_shards {
-            return Err(RequestError::HasShards);
-        }
-        if self.operations.len() >= OPERATIONS_MAX {
-            return Err(RequestError::Overloaded);
-        }
-        let deadline = replication.now() + timeout;
+        replication: &mut Replication,
+    ) {
+        let Consistency::Majority(level, timeout) = writes.consistency else {
+            unreachable!("a local request")
+        };
+        let (deadline, is_reader) = (replication.now() + timeout, read.is_some());
         self.next_check = self.next_check.min(deadline);
         let pending = PendingOperation {
             level,
@@ -67,15 +61,24 @@ impl Quorum {
             deadline,
             step: None,
             rounds: 0,
-            is_reader: writes.is_empty(),
+            is_reader,
             writes,
             group_length: None,
         };
         self.operations.insert(request, pending);
-        Ok(())
+        let voters = &replication.peers.voters;
+        let error = match (read, replication.health.copy_status.shortage()) {
+            _ if voters.list().is_none() => RequestError::NoVoters,
+            _ if voters.has_shards => RequestError::HasShards,
+            _ if self.operations.len() > OPERATIONS_MAX => RequestError::Overloaded,
+            (Some(read), _) => return self.read(request, read, replication),
+            (None, None) => return self.prepare(request, replication),
+            (None, Some(shortage)) => RequestError::TooFewCopies(shortage),
+        };
+        self.finish(request, Err(error), replication);
     }
 
-    /// Answers a client whose write is done or has failed, or who has written a length back. Forgets the request.
+    /// Answers a client whose request has failed, or whose write is done. Forgets the request.
     pub(super) fn finish(
         &mut self,
         request: RequestId,

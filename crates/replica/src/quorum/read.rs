@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
-use likewise_state::length::CausalLength;
+use likewise_state::length::{Action, CausalLength};
 use likewise_state::mistake;
 
 use crate::cluster::identities::VoterIdentity;
@@ -31,10 +31,8 @@ use crate::quorum::operations::Step;
 use crate::quorum::{Quorum, reachable};
 use crate::replication::Replication;
 use crate::request::answer::Answer;
-use crate::request::error::RequestError;
 use crate::request::id::{Origin, RequestId};
 use crate::request::majority::{Agreed, Level, Operation, PostKey};
-use crate::request::write::Writes;
 
 /// The number of a read on this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -93,19 +91,6 @@ impl QuorumRead {
 }
 
 impl Quorum {
-    /// Begins the read of a client.
-    pub(crate) fn begin_read(
-        &mut self,
-        request: RequestId,
-        read: Operation,
-        timeout: Duration,
-        replication: &mut Replication,
-    ) -> Result<(), RequestError> {
-        self.admit(request, (read.level, timeout), Writes::default(), replication)?;
-        self.read(request, read, replication);
-        Ok(())
-    }
-
     /// Begins a read, or joins the one of the same post.
     pub(super) fn read(
         &mut self,
@@ -119,10 +104,8 @@ impl Quorum {
         // A read at the level `Quorum` is about the like of one user, so other readers of the post have no use for it.
         let is_shared = level == Level::Linearizable;
         let shared = self.shared_reads.get(&post).copied().filter(|_| is_shared);
-        let id = shared.unwrap_or_else(|| {
-            self.last_read += 1;
-            ReadId(self.last_read)
-        });
+        self.last_read += 1;
+        let id = shared.unwrap_or(ReadId(self.last_read));
         if let Some(pending) = self.operations.get_mut(&reader.request) {
             pending.step = Some(Step::Read(id));
         }
@@ -260,9 +243,14 @@ impl Quorum {
             return;
         }
         if read.level == Level::Quorum {
-            let lengths: BTreeSet<CausalLength> =
-                reports.iter().filter_map(|(_, _, lengths)| lengths.first().copied()).collect();
-            return self.agreed_on_like(id, &lengths, replication);
+            // This read is about one like, and its answer is the largest length.
+            let lengths = BTreeSet::from_iter(reports.iter().flat_map(|(_, _, lengths)| lengths));
+            let is_everywhere =
+                lengths.len() == 1 || mistake!("the length of a like is not written back");
+            let agreed = Agreed::on_length(lengths.last().map(|&&it| it).unwrap_or_default(), 1);
+            let (post, reader) = (read.post.clone(), read.readers.pop().expect("it has a reader"));
+            self.forget_read(id);
+            return self.answer_reader(&post, reader, agreed, is_everywhere, replication);
         }
         let alike =
             |digest: Digest| reports.iter().filter(|(theirs, ..)| *theirs == digest).count();
@@ -340,7 +328,7 @@ impl Quorum {
     }
 
     /// Answers a reader, or begins the write that the reader wants. `is_everywhere` tells whether all voters of the majority
-    /// have the agreed length. If not, the length is written back before the answer.
+    /// have the agreed length. If not, the length is written back before the answer, because a later reader must not find less.
     fn answer_reader(
         &mut self,
         post: &PostKey,
@@ -356,32 +344,13 @@ impl Quorum {
             return self.write_after_read(request, &agreed, is_everywhere, replication);
         }
         if let Some(user) = user.filter(|_| !is_everywhere) {
-            return self.write_back(request, post.like(&user), agreed.length, replication);
+            let action = if agreed.length.liked() { Action::Like } else { Action::Unlike };
+            pending.writes.push(post.like(&user), action, Some(agreed.length), None);
+            return self.write_target(request, agreed.length, replication);
         }
         self.operations.remove(&request);
         self.metrics.reads += 1;
         replication.answer(Origin::Client(request), Answer::Quorum(Ok(agreed)));
-    }
-
-    /// A majority has reported these lengths of one like. Unless all of them are the same, the largest one is written
-    /// back before it is answered: a later reader must not find less.
-    fn agreed_on_like(
-        &mut self,
-        id: ReadId,
-        lengths: &BTreeSet<CausalLength>,
-        replication: &mut Replication,
-    ) {
-        let Some(read) = self.reads.get_mut(&id) else { return };
-        let post = read.post.clone();
-        debug_assert!(read.users.len() <= 1, "a read at the level `Quorum` is about one like");
-        let length = lengths.last().copied().unwrap_or_default();
-        let is_everywhere = lengths.len() == 1;
-        mistake!("the length of a like is not written back" => let is_everywhere = true);
-        for reader in std::mem::take(&mut read.readers) {
-            let agreed = Agreed::on_length(length, 1);
-            self.answer_reader(&post, reader, agreed, is_everywhere, replication);
-        }
-        self.end_read(id, replication);
     }
 
     /// All readers of the last round have been answered. Those that came during it begin anew.

@@ -3,8 +3,8 @@
 //! A voter that can't reply now says nothing. The coordinator asks again, or other voters are enough.
 
 use likewise_state::delta::Delta;
+use likewise_state::digest::Digest;
 use likewise_state::mistake;
-use likewise_state::state::PostSummary;
 
 use crate::cluster::member::LinkId;
 use crate::limits::ROUND_ENTRIES_MAX;
@@ -70,7 +70,7 @@ impl Quorum {
     fn merge(
         &mut self,
         from: Option<LinkId>,
-        round: RoundId,
+        id: RoundId,
         entries: &Delta,
         replication: &mut Replication,
     ) {
@@ -82,22 +82,18 @@ impl Quorum {
         // An entry is void if a clear or a deletion has raised a floor above it. To confirm a void entry would be to promise a
         // like that no reader finds. So the coordinator gets the floors instead, and decides again.
         let mut likes = entries.likes();
-        if let Some((like, _)) =
-            likes.find(|(like, value)| !state.floors_of(*like).keeps(value.length()))
+        let reply = match likes.find(|(like, value)| !state.floors_of(*like).keeps(value.length()))
         {
-            state.search_ahead(like.post, like.kind);
-            let PostSummary { likes, digest } = state.post(like.post, like.kind);
-            let entries = Box::new(state.floor_entries(like));
-            let reply =
-                VoterReply::State { id: round, digest, likes, lengths: Vec::new(), entries };
-            let batch = replication.batch_of(state.slot(like.post));
-            return self.reply_when_durable(batch, from, reply, replication);
-        }
+            Some((like, _)) => {
+                let (digest, entries) = (Digest::default(), Box::new(state.floor_entries(like)));
+                VoterReply::State { id, digest, likes: 0, lengths: Vec::new(), entries }
+            }
+            None => VoterReply::Merged { id },
+        };
         // The reply waits even if the merge has changed nothing. The same entry may have come earlier, and not be durable yet.
         let batches =
             entries.entries().map(|(entry, _)| replication.batch_of(state.slot_of(entry)));
-        let batch = batches.max().unwrap_or_default();
-        self.reply_when_durable(batch, from, VoterReply::Merged { id: round }, replication);
+        self.reply_when_durable(batches.max().unwrap_or_default(), from, reply, replication);
     }
 
     /// Replies once a batch is durable. If too many replies wait, this one is dropped, and the coordinator asks again.

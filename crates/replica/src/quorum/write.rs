@@ -11,8 +11,6 @@
 //! A *target* is the causal length that a write raises its like to. Once the target is written, the request keeps it. Reading
 //! again and choosing another target could toggle the like twice.
 
-use std::time::Duration;
-
 use likewise_state::delta::Delta;
 use likewise_state::exclusive;
 use likewise_state::id::{Kind, Like, PostId};
@@ -27,7 +25,7 @@ use crate::replication::Replication;
 use crate::request::answer::Durable;
 use crate::request::error::RequestError;
 use crate::request::id::{Origin, RequestId};
-use crate::request::majority::{Agreed, Consistency, Level, Operation};
+use crate::request::majority::{Agreed, Operation};
 use crate::request::write::{
     Change, Refusal, Write, Writes, Written, is_past_deletion, target, unlike_of_choice,
 };
@@ -43,24 +41,8 @@ pub(super) struct Target {
 }
 
 impl Quorum {
-    /// Begins the only write of a request.
-    pub(crate) fn begin_write(
-        &mut self,
-        request: RequestId,
-        terms: (Level, Duration),
-        writes: Writes,
-        replication: &mut Replication,
-    ) -> Result<(), RequestError> {
-        if let Some(shortage) = replication.health.copy_status.shortage() {
-            return Err(RequestError::TooFewCopies(shortage));
-        }
-        self.admit(request, terms, writes, replication)?;
-        self.prepare(request, replication);
-        Ok(())
-    }
-
     /// Writes the target of a request if it is known, and otherwise begins the read that the request needs.
-    fn prepare(&mut self, request: RequestId, replication: &mut Replication) {
+    pub(super) fn prepare(&mut self, request: RequestId, replication: &mut Replication) {
         let pending = &self.operations[&request];
         let read = match pending.writes.only() {
             Write::Like(Like { post, kind, user }, _) if kind.is_group() => {
@@ -69,7 +51,7 @@ impl Quorum {
             Write::Like(like, Change::Action { action, seen, .. }) => {
                 mistake!("a write without a target starts with a guess" => if seen.is_none() {
                     let guess = replication.state.length(like).target(action).unwrap_or_default();
-                    replication.merge(&entry_of(like, guess.into()));
+                    let mut entry = Delta::default(); entry.push(like, Value::from(guess)); replication.merge(&entry);
                 });
                 let state = &replication.state;
                 match seen.map(|_| decide(like, action, seen, CausalLength::UNTOUCHED, state)) {
@@ -115,7 +97,8 @@ impl Quorum {
                 pending.writes.push(choice, Action::Unlike, Some(seen), None);
                 return self.prepare(request, replication);
             }
-            let nothing = Writes::one(like, Action::Unlike, Some(CausalLength::UNTOUCHED));
+            pending.writes.push(like, Action::Unlike, Some(CausalLength::UNTOUCHED), None);
+            let nothing = pending.writes.clone();
             return match needs_zones {
                 true => self.write(request, nothing, None, replication),
                 false => self.finish(request, Ok(Written::default()), replication),
@@ -133,27 +116,9 @@ impl Quorum {
         }
     }
 
-    /// Writes the length that a reader has found at only some voters: a later reader must not find less.
-    pub(super) fn write_back(
-        &mut self,
-        request: RequestId,
-        like: Like<'_>,
-        length: CausalLength,
-        replication: &mut Replication,
-    ) {
-        let pending = self.operations.get_mut(&request).expect("the request has just been read");
-        let action = if length.liked() { Action::Like } else { Action::Unlike };
-        pending.writes.push(like, action, Some(length), None);
-        // This is the change of another node, for which a full node still has a reserve.
-        if replication.takes_entries() {
-            replication.merge(&entry_of(like, length.into()));
-        }
-        self.write_target(request, length, replication);
-    }
-
     /// Raises the like of a request to this length. The write set has the entries that decide the like afterwards: the target,
     /// a later version, the floors that make the target void, or the user's other choice.
-    fn write_target(
+    pub(super) fn write_target(
         &mut self,
         request: RequestId,
         length: CausalLength,
@@ -180,6 +145,12 @@ impl Quorum {
         };
         let mut writes = pending.writes.without_writes();
         writes.push_entry(like, value);
+        // A reader writes the change of another node, for which a full node still has a reserve.
+        if pending.is_reader && replication.takes_entries() {
+            let mut entry = Delta::default();
+            entry.push(like, value);
+            replication.merge(&entry);
+        }
         let target = Target { length, answer, minds_floors: seen.is_some() && !is_void };
         self.write(request, writes, Some(target), replication);
     }
@@ -188,14 +159,13 @@ impl Quorum {
     fn write(
         &mut self,
         request: RequestId,
-        mut writes: Writes,
+        writes: Writes,
         target: Option<Target>,
         replication: &mut Replication,
     ) {
         let pending = self.operations.get_mut(&request).expect("only an open request writes");
         pending.step = Some(Step::Write(target));
         pending.rounds += 1;
-        writes.consistency = Consistency::Majority(pending.level, pending.timeout);
         replication.write_or_wait(Origin::Coordinator(request), writes);
     }
 
@@ -254,10 +224,4 @@ fn decide(
 fn written_at(like: Like<'_>, length: CausalLength, state: &State) -> Written {
     let value = Some(state.value(like)).filter(|held| held.length() == length);
     Written { value: value.unwrap_or_else(|| length.into()), ..Written::default() }
-}
-
-fn entry_of(like: Like<'_>, value: Value) -> Delta {
-    let mut entry = Delta::default();
-    entry.push(like, value);
-    entry
 }

@@ -31,7 +31,7 @@ impl Replica {
     pub fn health_report(&self) -> HealthReport {
         let routes = self.role.forwarding().map(|forwarding| &forwarding.asking.routes);
         let asks_doubtful_node = routes.is_some_and(|routes| routes.asks_doubtful_node);
-        self.replication.health.health_report(asks_doubtful_node, &self.replication.runtime)
+        self.replication.health.report(asks_doubtful_node, &self.replication.runtime)
     }
 
     /// When the replica reviews its health next. `None` if it has no peers, so that its health does not depend on time.

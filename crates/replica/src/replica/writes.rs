@@ -26,13 +26,8 @@ impl Replica {
         if writes.is_click() {
             self.replication.client_clicked();
         }
-        if let Consistency::Majority(level, timeout) = writes.consistency {
-            if let Err(error) =
-                self.quorum.begin_write(request, (level, timeout), writes, &mut self.replication)
-            {
-                self.replication.answer(Origin::Client(request), Answer::Write(Err(error)));
-            }
-            return;
+        if let Consistency::Majority(..) = writes.consistency {
+            return self.quorum.begin(request, None, writes, &mut self.replication);
         }
         // Without shards, there is no need to compute the slots of the posts.
         if self.directory.epoch().is_for_all() {

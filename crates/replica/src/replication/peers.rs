@@ -199,6 +199,14 @@ impl Peers {
         Some(node)
     }
 
+    /// Notes whether a peer is worth catching up with.
+    pub(crate) fn heard_bootstrapped(&mut self, node: NodeId, bootstrapped: bool) {
+        self.receivers
+            .get_mut(&node)
+            .into_iter()
+            .for_each(|it| it.bootstrapped = Some(bootstrapped));
+    }
+
     /// Tells the peers of all shards that users click at this node.
     pub(crate) fn tell_clicks(&self, runtime: &mut Runtime) {
         for receiver in self.receivers.by_node.values() {

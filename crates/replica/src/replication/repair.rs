@@ -196,19 +196,15 @@ impl Round {
     /// A node that has not caught up waits for the entries, and compares again. Any other node checks the result with
     /// another round: soon if the peer may still lack entries, and a little later if no client writes. Otherwise the
     /// next regular round is enough.
-    fn end(self, health: &mut HealthMonitor, peers: &mut Peers, runtime: &mut Runtime) {
+    fn end(self, around: &mut Surroundings<'_>) {
+        let Surroundings { health, peers, runtime } = around;
         health.round_done(self.node, peers, runtime);
         if self.is_regular {
             peers.receivers.schedule.rest_after_sketching(self.entries_done, runtime);
         }
         if health.needs_another_round(self.link, peers, runtime.now) {
-            health.await_missing(
-                self.node,
-                self.compared(health, peers),
-                self.missing,
-                peers,
-                runtime.now,
-            );
+            let compared = self.compared(health, peers);
+            health.await_missing(self.node, compared, self.missing, peers, runtime.now);
             peers.receivers.repair_again(self.node, REPAIR_RETRY_INTERVAL, runtime.now);
         } else if peers.receivers.is_repair_pending(self.node) {
             peers.receivers.repair_again(self.node, REPAIR_RETRY_INTERVAL, runtime.now);
@@ -270,6 +266,13 @@ fn differences_per_slot(slots: usize) -> f64 {
     -(1.0 - share).ln() / share
 }
 
+/// The other parts of the replication, which a step of repair reads and changes.
+pub(crate) struct Surroundings<'a> {
+    pub(crate) health: &'a mut HealthMonitor,
+    pub(crate) peers: &'a mut Peers,
+    pub(crate) runtime: &'a mut Runtime,
+}
+
 /// The digest of a group of slots, for a link with this view.
 fn group_digest(state: &State, view: &View, group: usize) -> Digest {
     view.slots_digest(state, group * GROUP_SLOTS..(group + 1) * GROUP_SLOTS)
@@ -283,12 +286,8 @@ fn fingerprint(digest: Digest, salt: u64) -> u8 {
 
 /// Whether repair on a link waits until this node has removed the likes of an erased user. Each node removes them at its own
 /// speed, so a sketch would find many differences that need no repair.
-fn waits_for_erasure(
-    link: LinkId,
-    health: &HealthMonitor,
-    peers: &Peers,
-    runtime: &Runtime,
-) -> bool {
+fn waits_for_erasure(link: LinkId, around: &Surroundings<'_>) -> bool {
+    let Surroundings { health, peers, runtime } = around;
     runtime.state.is_erasing() && !health.is_repair_urgent(link, peers, runtime.now)
 }
 
@@ -316,28 +315,26 @@ impl Repair {
         &mut self,
         link: LinkId,
         message: Message,
-        health: &mut HealthMonitor,
-        peers: &mut Peers,
-        runtime: &mut Runtime,
+        around: &mut Surroundings<'_>,
     ) {
-        let Some(known) = peers.links.get(&link) else { return };
+        let Some(known) = around.peers.links.get(&link) else { return };
         match message {
-            reply if known.direction == Direction::Outgoing => {
-                self.replied(link, reply, health, peers, runtime)
-            }
+            reply if known.direction == Direction::Outgoing => self.replied(link, reply, around),
             Message::Compare { salt, root, fingerprints } => {
-                compare(link, salt, root, &fingerprints, health, peers, runtime)
+                compare(link, salt, root, &fingerprints, around)
             }
             Message::SketchSlots { salt, slots, entries } => {
                 let request = RepairRequest { salt, slots, entries, is_push: false };
-                self.begin_response(link, request, health, peers, runtime);
+                self.begin_response(link, request, around);
             }
             Message::PushSlots { salt, slots, entries } => {
                 let request = RepairRequest { salt, slots, entries, is_push: true };
-                self.begin_response(link, request, health, peers, runtime);
+                self.begin_response(link, request, around);
             }
-            Message::Sketch { first, symbols } => self.add_symbols(link, first, symbols, runtime),
-            reply => runtime.close(link, format!("{} without a request", reply.name())),
+            Message::Sketch { first, symbols } => {
+                self.add_symbols(link, first, symbols, around.runtime)
+            }
+            reply => around.runtime.close(link, format!("{} without a request", reply.name())),
         }
     }
 
@@ -352,18 +349,13 @@ impl Repair {
 
     /// Does what is due.
     #[inline]
-    pub(crate) fn advance(
-        &mut self,
-        health: &mut HealthMonitor,
-        peers: &mut Peers,
-        runtime: &mut Runtime,
-    ) {
-        self.advance_round(peers, runtime);
+    pub(crate) fn advance(&mut self, around: &mut Surroundings<'_>) {
+        self.advance_round(around.peers, around.runtime);
         if self.round.is_none() {
-            self.begin_round(peers, runtime);
+            self.begin_round(around.peers, around.runtime);
         }
-        self.work_on_sketches(health, peers, runtime);
-        if self.user_hashes_until.take_if(|until| *until <= runtime.now).is_some() {
+        self.work_on_sketches(around);
+        if self.user_hashes_until.take_if(|until| *until <= around.runtime.now).is_some() {
             self.user_hashes = UserHashes::default();
         }
     }
@@ -423,14 +415,8 @@ impl Repair {
     }
 
     /// Handles a reply of the responder.
-    fn replied(
-        &mut self,
-        link: LinkId,
-        reply: Message,
-        health: &mut HealthMonitor,
-        peers: &mut Peers,
-        runtime: &mut Runtime,
-    ) {
+    fn replied(&mut self, link: LinkId, reply: Message, around: &mut Surroundings<'_>) {
+        let Surroundings { health, peers, runtime } = around;
         // Without a round on this link, the reply belongs to a round that was given up.
         let Some(mut round) = self.round.take_if(|round| round.link == link) else { return };
         // The reply describes the peer at some moment after the request, so only the time of the request is certain.
@@ -452,15 +438,15 @@ impl Repair {
                 health.caught_up_with(round.node, round.compared(health, peers), peers);
                 health.round_done(round.node, peers, runtime);
                 health.found_equal(round.node, peers, runtime);
-                health.heard_bootstrapped(round.node, bootstrapped, peers);
+                peers.heard_bootstrapped(round.node, bootstrapped);
                 if health.needs_another_round(link, peers, runtime.now) {
                     peers.receivers.repair_again(round.node, REPAIR_RETRY_INTERVAL, runtime.now);
                 }
             }
             (Stage::Comparing, Message::Slots { bootstrapped, groups }) => {
                 round.is_peer_bootstrapped = bootstrapped;
-                health.heard_bootstrapped(round.node, bootstrapped, peers);
-                self.compare_slots(round, &groups, health, peers, runtime);
+                peers.heard_bootstrapped(round.node, bootstrapped);
+                self.compare_slots(round, &groups, around);
             }
             (Stage::Sent(slot_sketch), Message::More { until })
                 if until > slot_sketch.sketch.size() as u64 =>
@@ -478,14 +464,14 @@ impl Repair {
                 // The responder lacks some entries too, and `elements` has the lower 32 bits of the hash of each.
                 round.stage = Stage::LookingUp(slot_sketch, Lookup::new(elements));
                 self.round = Some(round);
-                self.advance_lookup(health, peers, runtime);
+                self.advance_lookup(around);
             }
             (
                 Stage::Sent(slot_sketch) | Stage::Sketching(slot_sketch, _),
                 Message::TransferSlots { missing },
             ) => {
                 round.transfer(&slot_sketch, missing, peers, runtime);
-                self.next_portion(round, health, peers, runtime);
+                self.next_portion(round, around);
             }
             (_, reply) => {
                 self.metrics.failed += 1;
@@ -500,10 +486,10 @@ impl Repair {
         &mut self,
         mut round: Round,
         groups: &[(u8, [u8; GROUP_SLOTS])],
-        health: &mut HealthMonitor,
-        peers: &mut Peers,
-        runtime: &mut Runtime,
+        around: &mut Surroundings<'_>,
     ) {
+        let waits_for_erasure = waits_for_erasure(round.link, around);
+        let Surroundings { health, peers, runtime } = around;
         let mut differing = Vec::new();
         let view = peers.view(round.link);
         for (group, fingerprints) in groups {
@@ -525,14 +511,14 @@ impl Repair {
         round.comparisons += 1;
         if differing.is_empty() {
             self.metrics.equal += 1;
-            return round.end(health, peers, runtime);
+            return round.end(around);
         }
         // A sketch would only find the entries of a backlog, which are on their way already.
         if peers.receivers.has_backlog_for(round.node) || health.awaits_backlogs(peers, runtime.now)
         {
             return peers.receivers.repair_again(round.node, CATCH_UP_INTERVAL, runtime.now);
         }
-        if waits_for_erasure(round.link, health, peers, runtime) {
+        if waits_for_erasure {
             return peers.receivers.found_busy(round.node, runtime.now);
         }
         round.is_quiet &= peers.receivers.quiet_time(runtime.now) > REPAIR_RETRY_INTERVAL;
@@ -546,17 +532,12 @@ impl Repair {
         }
         round.differences_per_slot = differences_per_slot(differing.len());
         round.portions = portions(view, differing, runtime);
-        self.next_portion(round, health, peers, runtime);
+        self.next_portion(round, around);
     }
 
     /// Begins the sketch of the next portion of slots, or ends the round after the last portion.
-    fn next_portion(
-        &mut self,
-        mut round: Round,
-        health: &mut HealthMonitor,
-        peers: &mut Peers,
-        runtime: &mut Runtime,
-    ) {
+    fn next_portion(&mut self, mut round: Round, around: &mut Surroundings<'_>) {
+        let Surroundings { health, peers, runtime } = around;
         assert!(self.round.is_none(), "a node runs one round of repair at a time");
         let is_push = round.push_repair.is_some();
         let Some(slots) = round.portions.pop_front() else {
@@ -565,7 +546,7 @@ impl Repair {
                 return;
             }
             self.metrics.repaired += 1;
-            return round.end(health, peers, runtime);
+            return round.end(around);
         };
         // Slots may have grown since they were divided, and the responder refuses too many entries at once.
         let view = view_of(peers, round.link, is_push);

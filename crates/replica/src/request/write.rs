@@ -218,9 +218,10 @@ impl Writes {
         self
     }
 
-    /// An empty list for a part of the same request: it has the same time, trace and client.
+    /// An empty list for a part of the same request: it has the same time, trace, consistency and client.
     pub(crate) fn without_writes(&self) -> Self {
-        Self { now: self.now, trace: self.trace, client: self.client.clone(), ..Self::default() }
+        let Self { now, trace, consistency, .. } = *self;
+        Self { now, trace, consistency, client: self.client.clone(), ..Self::default() }
     }
 
     /// Appends a like or unlike. An unlike whose kind is a group, such as `vote:`, removes whichever choice the user has.

@@ -9,7 +9,7 @@ use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::{CONTEXTS_MAX, QUORUM_MESSAGE_ITEMS_MAX};
 use likewise_replica::message::moving::MoveMessage;
 use likewise_replica::message::voter::{RoundId, VoterReply, VoterRequest};
-use likewise_replica::message::{GROUP_SLOTS, GROUPS, Message, Pull, Pulled, WriteSet};
+use likewise_replica::message::{GROUP_SLOTS, GROUPS, Heartbeat, Message, Pull, Pulled, WriteSet};
 use likewise_replica::request::majority::PostKey;
 use likewise_replica::request::trace::TraceContext;
 use likewise_replica::shards::query::rows;
@@ -130,7 +130,7 @@ fn copy_messages() -> Vec<Message> {
 fn heartbeats() -> Vec<Message> {
     let root = Digest::from_bytes(std::array::from_fn(|at| at as u8));
     let heartbeat = |standing| Message::Heartbeat {
-        root,
+        state: Heartbeat::Fit(root),
         standing,
         has_gap: standing == Standing::Current,
         shard_size: 3,

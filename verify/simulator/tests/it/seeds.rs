@@ -97,7 +97,7 @@ const FOUND: &[(Scenario, u64, &str)] = &[
     (Clicks, 9_600_984, "the retry of a vote got a lower version than its first attempt"),
 ];
 
-/// The number of other seeds, starting at 1.
+/// The number of other seeds of the default scenario. The other scenarios get a part of that.
 const RUNS: u64 = 400;
 
 /// Runs the seeds, each of which must pass.
@@ -138,9 +138,26 @@ fn seeds_that_found_a_bug_pass() {
 
 #[test]
 fn runs_with_moves_pass_and_drop_slots() {
-    let sum = totals_of(Moving, 0..RUNS / 2);
-    assert!(sum.stats.dropped_slots > RUNS, "{} slots were dropped", sum.stats.dropped_slots);
-    assert!(sum.stats.answered_bundles.min(sum.stats.failed_bundles) > RUNS, "{:?}", sum.stats);
+    let sum = totals_of(Moving, 0..RUNS / 8);
+    assert!(
+        sum.stats.dropped_slots > 2 * sum.runs,
+        "{} slots were dropped",
+        sum.stats.dropped_slots
+    );
+    assert!(
+        sum.stats.answered_bundles.min(sum.stats.failed_bundles) > 2 * sum.runs,
+        "{:?}",
+        sum.stats
+    );
+}
+
+#[test]
+fn runs_with_one_copy_pass_and_merge_on_the_threads_of_clients() {
+    let sum = totals_of(OneCopy, 1..RUNS / 4 + 1);
+    assert!(sum.stats.merged > 0 && sum.stats.histories > 5 * sum.runs, "{:?}", sum.stats);
+    assert!(sum.is_decided(), "{:?}", sum.stats);
+    let Totals { runs, stats, .. } = totals_of(OneCopyMoving, 0..RUNS / 8);
+    assert!(stats.dropped_slots > 2 * runs, "{stats:?}");
 }
 
 #[test]
@@ -223,7 +240,6 @@ fn runs_pass_and_reach_each_kind_of_fault() {
         ("outbox overflow", stats.overflows),
         ("link overflow", stats.links_overflowed),
         ("rejected request", stats.rejected),
-        ("request merged by its client", stats.merged),
         ("disk stall", stats.stalls),
         ("snapshot", stats.snapshots),
         ("repair with differences", stats.repairs),

@@ -28,10 +28,10 @@ use likewise_state::mistake;
 use likewise_state::slot::{SLOTS, Slots};
 
 use super::HealthMonitor;
-use super::heartbeat::Heartbeat;
 use crate::cluster::health::{CatchUp, Health};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{PENDING_REPAIR_ROUNDS, ROUNDS_TO_CATCH_UP};
+use crate::message::Heartbeat;
 use crate::replication::peers::Peers;
 use crate::replication::peers::receivers::Delivery;
 use crate::replication::runtime::Runtime;
@@ -177,17 +177,6 @@ impl HealthMonitor {
         self.is_bootstrapped() && self.serves_all_to_copy(link, peers)
     }
 
-    pub(crate) fn heard_bootstrapped(
-        &mut self,
-        node: NodeId,
-        bootstrapped: bool,
-        peers: &mut Peers,
-    ) {
-        if let Some(receiver) = peers.receivers.get_mut(&node) {
-            receiver.bootstrapped = Some(bootstrapped);
-        }
-    }
-
     /// Whether this node should wait to catch up with a peer, or `None` if the peer has not said yet. A stalled peer
     /// repairs nothing, so a node that has data of its own goes on without that peer.
     pub(crate) fn can_catch_up_with(
@@ -245,12 +234,10 @@ impl HealthMonitor {
         let before = std::mem::replace(&mut known.view.slots, ours & theirs);
         known.served_by_peer = theirs;
         let node = known.peer.node;
-        let common = known.view.slots;
-        if known.is_same_shard && !before.includes(&common) {
+        if known.is_same_shard && !before.includes(&known.view.slots) {
             self.deliver_again(node, peers, now);
             self.copy_again(node, peers, now);
         }
-        self.contacts.of(node).common = common;
         peers.change_voters(|voters| voters.set_served(link, theirs));
     }
 
@@ -278,7 +265,7 @@ impl HealthMonitor {
                 if receiver.keeps_entries {
                     peers.receivers.progress.delivered_to(node);
                 }
-                self.send_heartbeat_to(node, peers, runtime);
+                self.send_heartbeat(node, peers, runtime);
             }
         }
     }

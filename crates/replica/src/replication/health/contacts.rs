@@ -18,12 +18,12 @@ use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
 use super::catching_up::Rounds;
-use super::heartbeat::Heartbeat;
 use super::join::Copied;
 use crate::cluster::health::{Standing, Tally};
 use crate::cluster::member::{CountedMembers, Direction, NodeId};
 use crate::cluster::shard::Shard;
 use crate::limits::CONTACT_TIMEOUT;
+use crate::message::Heartbeat;
 
 /// The records of the linked peers, of the members that count, and of other peers while they still matter.
 #[derive(Default)]
@@ -56,8 +56,6 @@ pub(crate) struct Contact {
     pub(crate) is_proven: bool,
     /// When a heartbeat last had an equal digest, or changes on their way explained the difference.
     pub(super) explained_at: Duration,
-    /// The slots that both nodes serve.
-    pub(crate) common: Slots,
     /// How far this node has come in catching up with the peer.
     pub(crate) rounds: Rounds,
     /// What this node has copied from the peer. `None` before the first round or pull has ended.

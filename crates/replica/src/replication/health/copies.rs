@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use likewise_state::mistake;
-use likewise_state::slot::Slots;
 
 use super::HealthMonitor;
-use super::heartbeat::Heartbeat;
 use crate::cluster::copies::CopyStatus;
-use crate::cluster::health::Health;
+use crate::cluster::member::NodeId;
+use crate::message::Heartbeat;
 use crate::replication::peers::Peers;
 use crate::voters::electorate::Voter;
 
@@ -24,13 +23,9 @@ impl HealthMonitor {
         let wanted = peers.copy_settings.min_copies;
         let wanted_by_peers = peers.links.values().map(|link| link.peer.copies.min_copies);
         // A node that has started, or was cut off, may lack many clicks, and takes writes only when it is in touch with a
-        // peer again. Reports would not be enough, because a clear or a refusal gets none.
-        let needed_slots = self.slots_only_from_own_shard(peers, now);
-        let is_in_touch = self.verdict.has_caught_up()
-            && self
-                .contacts
-                .of_own_shard()
-                .any(|peer| peer.is_in_touch(now) && peer.common.includes(&needed_slots));
+        // peer again. Reports would not be enough, because a refusal gets none.
+        let has_peer = self.contacts.of_own_shard().any(|peer| peer.is_in_touch(now));
+        let is_in_touch = self.verdict.has_caught_up() && has_peer;
         mistake!("a node that returns takes writes at once" => let is_in_touch = true);
         let has_stalled_peer = peers
             .receivers
@@ -46,23 +41,9 @@ impl HealthMonitor {
         };
     }
 
-    /// The slots that a peer of this shard must still serve, so that being in touch with the peer lets this node take writes.
-    ///
-    /// These are the slots that this node still serves although they are moving to another shard. A peer that has
-    /// handed such a slot over takes no more likes for it. So hearing from that peer no longer shows that this node has
-    /// the latest likes of the slot.
-    ///
-    /// A slot is left out if a fit, linked node of another shard serves it too, because that node sends the new likes
-    /// itself. That does not make up for likes that were missed earlier, so it applies only while this node is current.
-    fn slots_only_from_own_shard(&self, peers: &Peers, now: Duration) -> Slots {
-        let serving = &self.serving;
-        let mut slots = serving.slots - serving.owned;
-        if !slots.is_empty() && self.verdict == Health::Current {
-            let of_other_shards = peers.links.values().filter(|link| !link.is_same_shard);
-            for link in of_other_shards.filter(|link| self.contacts.is_fit(link.peer.node, now)) {
-                slots -= link.view.slots;
-            }
-        }
-        slots
+    /// Whether a peer gets write sets now. With one copy, these are only those of `quorum` writes, which need no more than an
+    /// active voter.
+    pub(crate) fn gets_write_sets(&self, node: NodeId, now: Duration) -> bool {
+        self.copy_status.wanted == 1 || self.contacts.takes_part(node, now)
     }
 }

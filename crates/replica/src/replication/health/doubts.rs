@@ -172,7 +172,7 @@ impl HealthMonitor {
             if told != Some(Standing::Vouching)
                 && self.standing_for(node, now) == Standing::Vouching
             {
-                self.send_heartbeat_to(node, peers, runtime);
+                self.send_heartbeat(node, peers, runtime);
             }
         }
     }

@@ -1,7 +1,4 @@
 //! The heartbeat that a node sends each peer once a second, and what the peer learns from it.
-//!
-//! On the wire, a heartbeat has a digest. A node that has something else to say sends one of four reserved digests. The
-//! message [`Heartbeat`](Message::Heartbeat) adds the sender's [`Standing`].
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,52 +11,11 @@ use super::catching_up::Rounds;
 use crate::cluster::health::{Health, Standing};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{BACKLOG_TIMEOUT, CONTACT_TIMEOUT, MEMBER_LINK_TIMEOUT, SETTLING_TIME};
-use crate::message::Message;
+use crate::message::{Heartbeat, Message};
 use crate::replication::peers::receivers::Delivery;
 use crate::replication::peers::view::View;
 use crate::replication::peers::{Peers, root_digests};
 use crate::replication::runtime::Runtime;
-
-/// What a node says about itself.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Heartbeat {
-    /// The disk or the memory of the node takes no changes of peers.
-    Stalled,
-    /// The node has not caught up since its start.
-    CatchingUp,
-    /// The node is not current. Only nodes of other shards get this heartbeat.
-    ///
-    /// A heartbeat has room for either a state or a digest, and the peers of the node's own shard need the digest.
-    Unsure,
-    /// The node is fit, but the receiver is catching up, and may still lack some entries of the node: see [`Delivery`].
-    StillSending,
-    /// The node has caught up and takes changes. The digest is that of the slots that both nodes serve.
-    Fit(Digest),
-}
-
-/// The heartbeats with a reserved digest, each with the byte that fills its digest.
-const RESERVED: [(Heartbeat, u8); 4] = [
-    (Heartbeat::Stalled, 0xff),
-    (Heartbeat::CatchingUp, 0xfe),
-    (Heartbeat::Unsure, 0xfd),
-    (Heartbeat::StillSending, 0xfc),
-];
-
-impl Heartbeat {
-    fn decode(digest: Digest) -> Self {
-        let reserved = RESERVED.iter().find(|(_, byte)| digest.to_bytes() == [*byte; 16]);
-        reserved.map_or(Self::Fit(digest), |&(heartbeat, _)| heartbeat)
-    }
-
-    fn encode(self) -> Digest {
-        if let Self::Fit(digest) = self {
-            return digest;
-        }
-        let reserved = RESERVED.iter().find(|(heartbeat, _)| *heartbeat == self);
-        let (_, byte) = reserved.expect("every other heartbeat has a reserved digest");
-        Digest::from_bytes([*byte; 16])
-    }
-}
 
 impl HealthMonitor {
     /// Sends all peers a heartbeat.
@@ -77,12 +33,12 @@ impl HealthMonitor {
     #[inline]
     pub(crate) fn tell_gaps(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
         while let Some(node) = peers.receivers.new_gaps.pop_first() {
-            self.send_heartbeat_to(node, peers, runtime);
+            self.send_heartbeat(node, peers, runtime);
         }
     }
 
     /// Sends one peer a heartbeat.
-    pub(super) fn send_heartbeat_to(
+    pub(super) fn send_heartbeat(
         &mut self,
         node: NodeId,
         peers: &mut Peers,
@@ -104,7 +60,7 @@ impl HealthMonitor {
         if self.withholds_heartbeat(node, peers, runtime) {
             return;
         }
-        let heartbeat = if runtime.is_stalled() {
+        let state = if runtime.is_stalled() {
             Heartbeat::Stalled
         } else if !self.has_caught_up() {
             Heartbeat::CatchingUp
@@ -119,13 +75,12 @@ impl HealthMonitor {
             Heartbeat::Fit(root(peers.view(receiver.link)))
         };
         let link = receiver.link;
-        let root = heartbeat.encode();
         let standing = self.standing_for(node, runtime.now);
         let receiver = peers.receivers.get_mut(&node).expect("the receiver was just read");
         let has_gap = std::mem::take(&mut receiver.has_untold_gap);
         receiver.told_standing = Some(standing);
         let shard_size = self.contacts.shard_size(runtime.now);
-        runtime.send(link, &Message::Heartbeat { root, standing, has_gap, shard_size });
+        runtime.send(link, &Message::Heartbeat { state, standing, has_gap, shard_size });
         if let Some(catch_up) = self.catch_up() {
             runtime.send(link, &Message::CatchUp(catch_up));
         }
@@ -139,12 +94,11 @@ impl HealthMonitor {
         peers: &mut Peers,
         runtime: &Runtime,
     ) {
-        let &Message::Heartbeat { root, standing, has_gap, shard_size } = message else { return };
+        let &Message::Heartbeat { state, standing, has_gap, shard_size } = message else { return };
         let Some(known) = peers.links.get_mut(&link) else { return };
         known.has_sent_heartbeat = true;
         known.catch_up = None;
         let node = known.peer.node;
-        let heartbeat = Heartbeat::decode(root);
         let now = runtime.now;
         let contact = self.contacts.of(node);
         contact.shard_size = shard_size;
@@ -155,11 +109,11 @@ impl HealthMonitor {
         let took_part = contact.takes_part(now);
         let standing_before = contact.standing(now);
         let is_as_before = standing_before == Some(standing)
-            && matches!((before, heartbeat), (Some(Heartbeat::Fit(_)), Heartbeat::Fit(_)));
-        contact.last_heartbeat = Some((heartbeat, standing));
+            && matches!((before, state), (Some(Heartbeat::Fit(_)), Heartbeat::Fit(_)));
+        contact.last_heartbeat = Some((state, standing));
         contact.heard_at = now;
         let has_become_fit = contact.takes_part(now) && !took_part;
-        if heartbeat == Heartbeat::CatchingUp {
+        if state == Heartbeat::CatchingUp {
             // A restart explains why the old links have closed.
             contact.is_proven |= before.is_none() && contact.is_in_touch(now);
             // A member that is catching up takes few writes or none, so a current node need not be in touch with it. Any
@@ -186,9 +140,9 @@ impl HealthMonitor {
             self.review_soon();
         }
         if runtime.is_stalled() {
-            self.note_whether_ahead(link, heartbeat, peers, runtime);
+            self.note_whether_ahead(link, state, peers, runtime);
         } else {
-            self.renew_contact(link, heartbeat, has_become_fit, peers, runtime);
+            self.renew_contact(link, state, has_become_fit, peers, runtime);
         }
     }
 
@@ -315,7 +269,7 @@ impl HealthMonitor {
         let Some(receiver) = peers.receivers.get_mut(&node) else { return };
         if receiver.first_heartbeat_due.is_some() && !receiver.outbox.has_backlog() {
             receiver.first_heartbeat_due = None;
-            self.send_heartbeat_to(node, peers, runtime);
+            self.send_heartbeat(node, peers, runtime);
         }
     }
 
@@ -332,18 +286,5 @@ impl HealthMonitor {
         due.is_some_and(|due| now < due)
             && !runtime.is_stalled()
             && self.contacts.heartbeat(node, now) != Some(Heartbeat::Stalled)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_heartbeat_has_its_own_digest() {
-        let fit = [Digest::default(), Digest::from_bytes([7; 16])].map(Heartbeat::Fit);
-        for heartbeat in RESERVED.map(|(heartbeat, _)| heartbeat).into_iter().chain(fit) {
-            assert_eq!(Heartbeat::decode(heartbeat.encode()), heartbeat);
-        }
     }
 }

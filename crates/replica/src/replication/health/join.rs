@@ -68,7 +68,7 @@ impl HealthMonitor {
             }
         }
         mistake!("a new node skips a full peer" => if !sources.is_empty() {
-            let stalled = Some(super::heartbeat::Heartbeat::Stalled);
+            let stalled = Some(crate::message::Heartbeat::Stalled);
             sources.extend(unfinished.extract_if(.., |node| self.contacts.heartbeat(*node, now) == stalled));
         });
 
@@ -147,8 +147,7 @@ impl HealthMonitor {
     /// Whether this node has had all entries that a peer has in the slots of this shard.
     pub(super) fn has_copied_from(&self, node: NodeId) -> bool {
         let wanted = self.serving.owned;
-        mistake!("a new node skips the slots that its peer does not serve" =>
-            let wanted = wanted & self.contacts.by_node[&node].common);
+        mistake!("a new node skips the slots that its peer does not serve" => let wanted = Slots::NONE);
         self.contacts.by_node[&node].copied.is_some_and(|copied| copied.slots.includes(&wanted))
     }
 }

@@ -22,10 +22,9 @@ use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
 use super::HealthMonitor;
-use super::heartbeat::Heartbeat;
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::PULLED_SLOTS_MAX;
-use crate::message::{Message, Pull, Pulled};
+use crate::message::{Heartbeat, Message, Pull, Pulled};
 use crate::replication::outbox::Outbox;
 use crate::replication::peers::Peers;
 use crate::replication::peers::view::View;
@@ -90,7 +89,7 @@ impl HealthMonitor {
         known.is_pulling = false;
         let node = known.peer.node;
         self.contacts.of(node).note_copy(pulled.slots, pulled.bootstrapped);
-        self.heard_bootstrapped(node, pulled.bootstrapped, peers);
+        peers.heard_bootstrapped(node, pulled.bootstrapped);
         peers.receivers.repair_unless_planned(node, now);
         self.review_soon();
     }
@@ -130,7 +129,7 @@ impl HealthMonitor {
         };
         self.pulls.insert(link, open);
         // A stalled node begins no rounds. So only the pull tells it that waiting for this peer's likes would be in vain.
-        self.heard_bootstrapped(peers.links[&link].peer.node, false, peers);
+        peers.heard_bootstrapped(peers.links[&link].peer.node, false);
         self.answer_pulls(peers, runtime);
     }
 

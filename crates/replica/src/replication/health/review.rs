@@ -101,11 +101,7 @@ impl HealthMonitor {
 
     /// The result of the last review, with details. `asks_doubtful_node` says whether this node forwards reads to a
     /// node of another shard that may not be current.
-    pub(crate) fn health_report(
-        &self,
-        asks_doubtful_node: bool,
-        runtime: &Runtime,
-    ) -> HealthReport {
+    pub(crate) fn report(&self, asks_doubtful_node: bool, runtime: &Runtime) -> HealthReport {
         HealthReport {
             health: self.verdict,
             reason: self.reason,

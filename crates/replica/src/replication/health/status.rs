@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::HealthMonitor;
-use super::heartbeat::Heartbeat;
 use crate::cluster::health::Standing;
 use crate::cluster::member::{Direction, NodeId};
 use crate::limits::{LAG_IN_SYNC_MAX, SETTLING_TIME};
+use crate::message::Heartbeat;
 use crate::replication::peers::{PeerStatus, Peers, root_digests};
 use crate::replication::runtime::Runtime;
 

@@ -8,7 +8,7 @@
 //! If the voters are in enough zones, the other peers get the changes only from their outboxes, which costs less. While a
 //! slot moves, the voters of the other shard get the part of each write set that they confirm.
 //!
-//! A peer gets write sets only while it is [fit](crate::replication::health::review), which means that it has caught up and is not
+//! Unless this node runs with one copy, a peer gets write sets only while it is [fit](crate::replication::health::review), which means that it has caught up and is not
 //! stalled. A stalled peer has no room in memory or on disk, and would not merge the write sets. A peer that is
 //! catching up counts the arriving entries until it has as many as repair has announced. It would count the entries of
 //! write sets too, and so believe too early that it has caught up.

@@ -10,9 +10,9 @@ use likewise_state::state::entry_ref::EntryRef;
 use super::{Repair, Round, portions};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::MOVED_SKETCH_STEP;
-use crate::replication::health::HealthMonitor;
 use crate::replication::peers::Peers;
 use crate::replication::peers::view::View;
+use crate::replication::repair::Surroundings;
 use crate::replication::runtime::Runtime;
 
 /// The result of a push repair. The peer has refused the slots that are neither in `whole` nor in `sketched`.
@@ -51,10 +51,9 @@ impl Repair {
         (node, link): (NodeId, LinkId),
         slots: &Slots,
         number: u64,
-        health: &mut HealthMonitor,
-        peers: &mut Peers,
-        runtime: &mut Runtime,
+        around: &mut Surroundings<'_>,
     ) -> bool {
+        let Surroundings { peers, runtime, .. } = around;
         if self.round.is_some() || self.finished_push.is_some() {
             return false;
         }
@@ -73,7 +72,7 @@ impl Repair {
         round.push_repair = Some(push);
         round.differences_per_slot = 1.0;
         round.portions = portions(view_of(peers, link, true), numbers, runtime);
-        self.next_portion(round, health, peers, runtime);
+        self.next_portion(round, around);
         true
     }
 

@@ -13,8 +13,8 @@ use super::{Repair, Stage, fingerprint, group_digest, waits_for_erasure};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{REPAIR_TIMEOUT, SYMBOLS_MAX, USER_HASHES_TIME};
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
-use crate::replication::health::HealthMonitor;
 use crate::replication::peers::Peers;
+use crate::replication::repair::Surroundings;
 use crate::replication::runtime::Runtime;
 
 /// A portion of slots that a peer wants compared, and how many entries the peer has in them.
@@ -55,10 +55,9 @@ pub(super) fn compare(
     salt: u64,
     root: Digest,
     theirs: &[u8; GROUPS],
-    health: &mut HealthMonitor,
-    peers: &mut Peers,
-    runtime: &mut Runtime,
+    around: &mut Surroundings<'_>,
 ) {
+    let Surroundings { health, peers, runtime } = around;
     let view = peers.view(link);
     mistake!("only roots are compared" => let root = view.root_digest(&runtime.state));
     // A node whose disk can't write never says `Equal`. Some of its entries may be only in memory, and the peer would take
@@ -106,10 +105,10 @@ impl Repair {
         &mut self,
         link: LinkId,
         request: RepairRequest,
-        health: &mut HealthMonitor,
-        peers: &mut Peers,
-        runtime: &mut Runtime,
+        around: &mut Surroundings<'_>,
     ) {
+        let waits_for_erasure = waits_for_erasure(link, around);
+        let Surroundings { health, peers, runtime } = around;
         let RepairRequest { salt, slots, entries: theirs, is_push } = request;
         let is_taken = self.response.as_ref().is_some_and(|response| {
             response.link != link && runtime.now < response.last_heard + REPAIR_TIMEOUT
@@ -125,7 +124,7 @@ impl Repair {
             false => {
                 peers.receivers.has_backlog_for(node)
                     || health.is_busy_for(link, peers, runtime)
-                    || waits_for_erasure(link, health, peers, runtime)
+                    || waits_for_erasure
             }
         };
         let is_new_round = self.answered_round != Some((link, salt));

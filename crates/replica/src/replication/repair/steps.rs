@@ -7,8 +7,7 @@ use std::time::Duration;
 use super::{Repair, Stage};
 use crate::limits::{SKETCH_RESTING_TIME_MAX, USER_HASHES_TIME};
 use crate::message::Message;
-use crate::replication::health::HealthMonitor;
-use crate::replication::peers::Peers;
+use crate::replication::repair::Surroundings;
 use crate::replication::runtime::Runtime;
 
 impl Repair {
@@ -25,23 +24,18 @@ impl Repair {
 
     /// Does a step as initiator and as responder, if one is due.
     #[inline]
-    pub(super) fn work_on_sketches(
-        &mut self,
-        health: &mut HealthMonitor,
-        peers: &mut Peers,
-        runtime: &mut Runtime,
-    ) {
+    pub(super) fn work_on_sketches(&mut self, around: &mut Surroundings<'_>) {
         let Some(since) = self.working_since() else { return };
-        let now = runtime.now;
-        let pace = runtime.pace;
-        if !self.steps.take(runtime) {
+        let Runtime { now, pace, .. } = *around.runtime;
+        if !self.steps.take(around.runtime) {
             return;
         }
         let ((), rested_at) = pace.step(now, || {
-            self.advance_sketch(runtime);
-            self.advance_lookup(health, peers, runtime);
-            self.advance_response(peers, runtime);
+            self.advance_sketch(around.runtime);
+            self.advance_lookup(around);
+            self.advance_response(around.peers, around.runtime);
         });
+        let Surroundings { health, peers, .. } = around;
         let is_urgent =
             || peers.links.keys().any(|&link| health.is_repair_urgent(link, peers, now));
         if pace.has_clicks(now) && now < since + SKETCH_RESTING_TIME_MAX && !is_urgent() {
@@ -50,12 +44,8 @@ impl Repair {
     }
 
     /// Looks up a part of the entries that the responder wants, and sends the entries after the last part.
-    pub(super) fn advance_lookup(
-        &mut self,
-        health: &mut HealthMonitor,
-        peers: &mut Peers,
-        runtime: &mut Runtime,
-    ) {
+    pub(super) fn advance_lookup(&mut self, around: &mut Surroundings<'_>) {
+        let Surroundings { peers, runtime, .. } = around;
         let Some(round) = &mut self.round else { return };
         let Stage::LookingUp(slot_sketch, lookup) = &mut round.stage else { return };
         if !slot_sketch.look_up(lookup) {
@@ -67,7 +57,7 @@ impl Repair {
             None => peers.receivers.send_missing(round.node, found.collect(), runtime.now),
         }
         let round = self.round.take().expect("the round has just been used");
-        self.next_portion(round, health, peers, runtime);
+        self.next_portion(round, around);
     }
 
     /// Does a part of the work on a sketch, and sends its symbols after the last part.

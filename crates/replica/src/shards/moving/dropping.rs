@@ -1,9 +1,10 @@
 //! Dropping: the only place where a node forgets valid entries. Everywhere else, an entry goes only when a newer entry
 //! or a floor replaces it.
 //!
-//! An *orphan* is a slot that a node has entries of, and neither owns nor serves. A node drops an orphan when `copies`
-//! nodes of the owning shard have confirmed that they have it on disk, under the present map. `copies` is a number that
-//! the shard map has for each shard. With `min_copies` above 1, those nodes must also be in `min_copies` zones.
+//! An *orphan* is a slot that a node has entries of, and neither owns nor serves. A node drops an orphan when a majority
+//! of the owning shard's [voters](crate::voters) has confirmed that it has the slot on disk, under the present map. The nodes that
+//! have confirmed must also be in `min_copies` zones, and be at least `copies`, a number that the shard map has for each shard.
+//! With one copy, only `copies` counts.
 //!
 //! That can't lose an entry, even if the map changes meanwhile. A node confirms a slot only while it owns the slot. So
 //! that node can drop the slot only under a greater map, and only after yet another node has confirmed the slot under
@@ -48,8 +49,9 @@ impl Moving {
         let confirmed =
             migrations.filter(|(_, migration)| migration.confirmed.get(&slot).is_some_and(is_same));
         let destinations = Vec::from_iter(confirmed.map(|(&node, _)| node));
-        let has_copies =
-            self.are_enough(placement.owners.owner(slot), destinations.iter().copied(), peers);
+        let has_copies = self
+            .lack_of_copies(placement.owners.owner(slot), destinations.iter().copied(), peers)
+            .is_none();
         mistake!("one confirmation is enough" => let has_copies = !destinations.is_empty());
         mistake!("a confirmation outlives its link" =>
             let has_copies = destinations.len() >= placement.map().copies(placement.owners.owner(slot)));

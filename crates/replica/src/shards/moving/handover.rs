@@ -15,8 +15,9 @@ use std::time::Duration;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
+use super::status::Obstacle;
 use super::{Moving, PeerPlacement};
-use crate::cluster::copies::{CopySettings, count_zones};
+use crate::cluster::copies::count_zones;
 use crate::cluster::member::NodeId;
 use crate::cluster::shard::Shard;
 use crate::limits::{HANDOVER_TIME_MAX, MOVE_RETRY_INTERVAL};
@@ -51,51 +52,38 @@ impl Moving {
         linked.filter(|peer| peer.shard == *shard && !peer.held.is_stalled).collect()
     }
 
-    /// Whether these linked nodes of a shard are enough to take over slots of this node.
-    pub(super) fn are_enough(
+    /// Why these linked nodes of a shard can't take over slots of this node yet. `None` if they can.
+    ///
+    /// They must be as many as the shard's `copies` in the map. A node without a disk does not count if this node has one. Unless
+    /// this node runs with one copy, they must also be a majority of the shard's voters, and be in `min_copies` zones.
+    pub(super) fn lack_of_copies(
         &self,
         owner: &Shard,
         nodes: impl Iterator<Item = NodeId>,
         peers: &Peers,
-    ) -> bool {
-        let [found, needed] = self.copies_found_and_needed(owner, nodes, peers);
-        found >= needed
-    }
-
-    /// How many copies these linked nodes of a shard make, and how many the shard needs.
-    ///
-    /// The nodes are enough if `found >= needed`. There are three cases:
-    ///
-    /// - If this node counts voters, and the nodes are no majority of the shard's voters, the result is `[voters, majority]`.
-    /// - If `min_copies` is above 1 and the nodes are in fewer zones than that, the result is `[zones, min_copies]`.
-    /// - Otherwise the result is the number of nodes, and the shard's `copies` in the map. A node without a disk does
-    ///   not count if this node has one.
-    pub(super) fn copies_found_and_needed(
-        &self,
-        owner: &Shard,
-        nodes: impl Iterator<Item = NodeId>,
-        peers: &Peers,
-    ) -> [usize; 2] {
+    ) -> Option<Obstacle> {
+        let lack = |linked, copies| {
+            (linked < copies).then(|| Obstacle::TooFewNodes {
+                shard: owner.clone(),
+                linked,
+                copies,
+            })
+        };
         let own = &peers.copy_settings;
         let links = Vec::from_iter(nodes.filter_map(|node| Some(peers.receivers.get(&node)?.link)));
-        if peers.counts_voters() && !mistake!("a move does not count voters") {
-            let is_among = |voter: &Voter| voter.link.is_some_and(|link| links.contains(&link));
-            let counts =
-                peers.voters.of_shard(owner).map(|it| [it.count(is_among), it.known.majority()]);
-            let [voters, majority] = counts.max().unwrap_or([0, 1]);
-            if voters < majority {
-                return [voters, majority];
-            }
-        }
-        let settings: Vec<&CopySettings> =
-            links.iter().map(|link| &peers.links[link].peer.copies).collect();
-        let zones = count_zones(settings.iter().copied());
-        if own.min_copies > 1 && zones < own.min_copies && !mistake!("a move does not count zones")
-        {
-            return [zones, own.min_copies];
-        }
-        let copies = settings.into_iter().filter(|theirs| theirs.can_replace(own)).count();
-        [copies, self.placement.map().copies(owner)]
+        let is_among = |voter: &Voter| voter.link.is_some_and(|link| links.contains(&link));
+        let counts =
+            peers.voters.of_shard(owner).map(|it| (it.count(is_among), it.known.majority()));
+        let (voters, majority) = counts.max().unwrap_or((0, 1));
+        mistake!("a move does not count voters" => let majority = 0);
+        let settings = links.iter().map(|link| &peers.links[link].peer.copies);
+        let zones = count_zones(settings.clone());
+        mistake!("a move does not count zones" => let zones = usize::MAX);
+        let copies = settings.filter(|theirs| theirs.can_replace(own)).count();
+        let of_voters = lack(voters, majority).or_else(|| lack(zones, own.min_copies));
+        of_voters
+            .filter(|_| peers.counts_voters())
+            .or_else(|| lack(copies, self.placement.map().copies(owner)))
     }
 
     /// The slots that can be handed over to a shard: this node serves them, each destination serves them too, and this
@@ -106,7 +94,9 @@ impl Moving {
     fn ready_for(&self, owner: &Shard, peers: &Peers) -> Slots {
         let destinations = self.destinations(owner, peers);
         if *owner == self.placement.shard
-            || !self.are_enough(owner, destinations.iter().map(|peer| peer.node), peers)
+            || self
+                .lack_of_copies(owner, destinations.iter().map(|peer| peer.node), peers)
+                .is_some()
         {
             return Slots::NONE;
         }

@@ -292,7 +292,7 @@ impl Moving {
         is_polling: bool,
         replication: &mut Replication,
     ) -> Option<Stage> {
-        let Replication { health, peers, repair, runtime, .. } = replication;
+        let Replication { peers, runtime, .. } = replication;
         peers.receivers.send_some(node, &mut migration.unsent, runtime);
         if !migration.unsent.is_empty() {
             return None;
@@ -304,8 +304,8 @@ impl Moving {
             }
             Stage::Differing(slots) => {
                 let to = (node, migration.link);
-                let has_begun = repair.begin_push_repair(to, slots, number, health, peers, runtime);
-                has_begun.then_some(Stage::Pushing)
+                let (repair, mut around) = replication.repair();
+                repair.begin_push_repair(to, slots, number, &mut around).then_some(Stage::Pushing)
             }
             Stage::Delivering(mark, digests, for_good)
                 if peers.receivers.has_delivered(node, *mark)

@@ -141,13 +141,11 @@ impl Moving {
         let nodes = Vec::from_iter(self.receivers(peers).filter(|(_, peer)| peer.shard == *owner));
         let shard = owner.clone();
         let name = |link| peers.links[&link].peer.name.clone();
-        let [linked, copies] =
-            self.copies_found_and_needed(owner, nodes.iter().map(|(_, peer)| peer.node), peers);
-        if linked < copies {
-            return Some(Obstacle::TooFewNodes { shard, linked, copies });
+        if let Some(lack) = self.lack_of_copies(owner, nodes.iter().map(|(_, it)| it.node), peers) {
+            return Some(lack);
         }
         let destinations = self.destinations(owner, peers);
-        if !self.are_enough(owner, destinations.iter().map(|peer| peer.node), peers) {
+        if self.lack_of_copies(owner, destinations.iter().map(|peer| peer.node), peers).is_some() {
             let &(link, _) = nodes.iter().find(|(_, peer)| peer.held.is_stalled)?;
             return Some(Obstacle::NoRoom { shard, node: name(link) });
         }
