@@ -220,8 +220,8 @@ stage_counts() {
     target/release/likewise-counts
 }
 
-# The slow tests of the simulator: those of its own tools, and the sweeps of all scenarios but the default one.
-long_simulations=(scaling:: output_does_not_depend_on_threads the_kind_of_trace seeds::runs_with_ seeds::runs_of_each_scene)
+# The slow tests of the simulator: those of its own tools.
+long_simulations=(scaling:: output_does_not_depend_on_threads the_kind_of_trace)
 
 stage_simulator() { test_workspace --test simulator -- --nocapture "${long_simulations[@]/#/--skip=}"; }
 
@@ -233,7 +233,7 @@ stage_long_simulator() {
     test_workspace --test simulator -- "${long_simulations[@]}"
     # The tests' simulator is optimized too.
     target/debug/likewise-sim --runs 4000
-    for scenario in moving copies health clicks marks joins voters; do target/debug/likewise-sim --runs 1000 --scenario "$scenario"; done
+    for scenario in moving one-copy one-copy-moving copies health clicks marks joins voters; do target/debug/likewise-sim --runs 1000 --scenario "$scenario"; done
 }
 
 stage_macos() { .ci/macos; }

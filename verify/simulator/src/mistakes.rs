@@ -144,7 +144,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a second transfer has no start flag",
-        run: (OneCopy, 5),
+        run: (OneCopy, 19),
         found_by: &["the state of a node", "no node rejects", "all nodes converge"],
     },
     Mistake {

@@ -51,7 +51,9 @@ impl Quorum {
             Write::Like(like, Change::Action { action, seen, .. }) => {
                 mistake!("a write without a target starts with a guess" => if seen.is_none() {
                     let guess = replication.state.length(like).target(action).unwrap_or_default();
-                    let mut entry = Delta::default(); entry.push(like, Value::from(guess)); replication.merge(&entry);
+                    let mut entry = Delta::default();
+                    (guess != CausalLength::UNTOUCHED).then(|| entry.push(like, Value::from(guess)));
+                    replication.merge(&entry);
                 });
                 let state = &replication.state;
                 match seen.map(|_| decide(like, action, seen, CausalLength::UNTOUCHED, state)) {

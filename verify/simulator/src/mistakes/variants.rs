@@ -6,10 +6,6 @@
 /// options and faults of its old seed still suit it. So a few dozen runs of that seed, each with other parts left out, usually
 /// find the mistake again.
 pub const VARIANTS: &[(&str, &str)] = &[
-    (
-        "a scan goes on in another process",
-        "--only 0,1,2,3,4,5,6,8,9,10,11,12,13,14,15,16,17,19 --without all-but-one-post,bounds,padding",
-    ),
     ("the floors of a user differ between shards", "--without tail,duplicates,snapshots"),
     (
         "a node answers for a slot that it has stopped serving",
@@ -19,7 +15,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "the length of a like is not written back",
         "--only 0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,16,17,18,19 --without all-but-one-post,batches,drift",
     ),
-    ("the feed sends the values in the journal", "--without link-spare,merged,posts-at-once"),
     (
         "a confirmation counts although something came since",
         "--only 2,3,4,5,7,8,9,10,12,13,14,15,16,17,18,19 --without link-spare,padding,posts-at-once,snapshots,tail,votes",
@@ -58,7 +53,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
     ("a slot is served after its first chunk", "--without snapshots"),
     ("retained segments don't count as files", "--without clears,clients-of-votes,duplicates"),
     ("a read returns the merged state", "--without link-spare,quorum-posts,weak-disks"),
-    ("a wiped voter is active at once", "--only 1,2 --without all-but-one-post,loss"),
     (
         "readers join a round that has started",
         "--only 0,2,3,4,5,6,7,8,10,13,14,15,16,18,19 --without snapshots",
@@ -100,9 +94,14 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "a node that does not sync counts as a copy",
         "--only 0,2,3,4,5,8,9,10,11,12,13,14,15,16,19 --without batches,bounds,padding",
     ),
-    ("runs are counted", "--without all-but-one-client,batches,padding"),
     (
         "a move does not count voters",
         "--only 2,3,5,6,8,9,10,11,12,13,14,15,16,18 --without weak-disks",
     ),
+    ("voters confirm a displaced choice without its winner", "--without link-spare"),
+    ("a displaced choice is not journaled", "--without last-move,machines-without-a-vote"),
+    ("the feed sends the values in the journal", "--without padding"),
+    ("runs are counted", "--without all-but-ten-requests,batches"),
+    ("a scan goes on in another process", "--only 0,1,2,3,4,5,6,8,9,10,11,12,13,14,15,16,17,19 --without all-but-one-post,bounds,machines-without-a-vote,padding,quorum-posts"),
+    ("a wiped voter is active at once", "--without padding"),
 ];
