@@ -55,6 +55,9 @@ fn cluster_with(settings: [CopySettings; 4], bounds: Bounds) -> Cluster {
     let mut cluster = Cluster::with_bounds(4, bounds);
     cluster.nodes.iter_mut().zip(settings).for_each(|(node, copies)| node.copies = copies);
     cluster.nodes[2..].iter_mut().for_each(|node| node.shard = b());
+    if cluster.nodes[0].copies.min_copies > 1 {
+        cluster.list_voters();
+    }
     (0..4).for_each(|node| cluster.start_in_shard(node, None));
     (0..2).for_each(|node| cluster.handle(node, Input::Alone));
     (0..4).for_each(|node| cluster.connect_to(node, 0..node));

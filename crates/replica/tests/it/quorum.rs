@@ -4,13 +4,17 @@ mod identities;
 mod choices;
 
 use likewise_replica::cluster::voters::Voters;
-use likewise_replica::limits::Bounds;
+use likewise_replica::limits::{Bounds, COPIES_TIMEOUT};
 use likewise_replica::message::Message;
 use likewise_replica::message::voter::{RoundId, VoterRequest};
 use likewise_replica::request::majority::{Consistency, Level, Operation, PostKey, ReplyStatus};
+use likewise_state::delta::Delta;
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, PostId};
 
 use super::cluster::Cluster;
+use super::copies::{in_zone, start};
+use super::deletions::change;
 use super::*;
 
 const LINEARIZABLE: Level = Level::Linearizable;
@@ -132,6 +136,48 @@ fn a_request_completes_when_a_majority_is_reachable_again() {
     cluster.connect(3, 2);
     assert!(matches!(cluster.answer(3, write), Answer::Write(Ok(_))));
     assert!(matches!(cluster.answer(3, read), Answer::Quorum(Ok(_))));
+}
+
+#[test]
+fn a_write_waits_for_its_voters_as_long_as_its_timeout_says() {
+    let clear = change(Floor::Post(like("ann").post), FloorChange::Clear);
+    for writes in [set("ann", Action::Like, Some(0)), clear] {
+        let mut cluster = Cluster::voting(4, 3);
+        // The voters still report, but confirm nothing new.
+        (1..3).for_each(|voter| cluster.nodes[voter].disk_is_paused = true);
+        let patient = Consistency::Majority(LINEARIZABLE, 3 * COPIES_TIMEOUT);
+        let request = cluster.write_all(3, writes.with_consistency(patient));
+        cluster.run_for(COPIES_TIMEOUT * 5 / 2);
+        assert!(cluster.nodes[3].answers.is_empty());
+        cluster.resume_disk(1);
+        let Answer::Write(Ok(durable)) = cluster.answer(3, request) else { panic!("no success") };
+        assert!(durable.outcomes[0].is_ok());
+    }
+}
+
+#[test]
+fn a_write_keeps_its_target_when_the_voters_report_a_later_click() {
+    let mut cluster = Cluster::voting(4, 3);
+    let request = cluster.write_all(3, set("ann", Action::Like, None));
+    cluster.run_until("written", |cluster| cluster.nodes[3].likes() == 1);
+    // Another client has seen the like at this node, and its unlike reaches the voters first.
+    let mut unlike = Delta::default();
+    unlike.push(like("ann"), CausalLength::new(2).unwrap());
+    (0..3).for_each(|voter| _ = cluster.nodes[voter].state.merge_delta(&unlike));
+    let Answer::Write(Ok(durable)) = cluster.answer(3, request) else { panic!("no success") };
+    assert_eq!(durable.outcomes[0].as_ref().unwrap().value.length().value(), 1);
+    assert_eq!(cluster.execute(3, count()).unwrap().likes, 0);
+}
+
+#[test]
+fn a_stronger_read_sees_a_plain_click_that_its_node_has_missed() {
+    for level in [Level::Quorum, LINEARIZABLE] {
+        let mut cluster = start(&["x", "y", "z"].map(in_zone), &["a"], Bounds::default());
+        cluster.disconnect(0, 2);
+        cluster.commit(0, Writes::one(like("ann"), Action::Like, None)).unwrap();
+        assert_eq!(cluster.nodes[2].likes(), 0);
+        assert!(cluster.execute(2, Operation::length(level, like("ann"))).unwrap().length.liked());
+    }
 }
 
 #[test]
