@@ -353,7 +353,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "readers join a round that has started",
-        run: (OneCopy, 16_943),
+        run: (OneCopy, 33),
         found_by: &[POST],
     },
     Mistake {
@@ -483,10 +483,10 @@ const CHECKED: &[Mistake] = &[
         found_by: &[CLICK],
     },
     Mistake { name: "a write set lacks the floors", run: (Copies, 4), found_by: &[CLICK] },
-    Mistake { name: "a write set counts when it is sent", run: (Copies, 0), found_by: &[CLICK] },
+    Mistake { name: "a write set counts when it is sent", run: (Copies, 25), found_by: &[CLICK] },
     Mistake {
         name: "a write set counts one piece too early",
-        run: (Copies, 0),
+        run: (Copies, 25),
         found_by: &[CLICK],
     },
     Mistake {
@@ -501,7 +501,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a node that does not sync counts as a copy",
-        run: (Copies, 43),
+        run: (Copies, 94),
         found_by: &[CLICK],
     },
     Mistake {
@@ -516,7 +516,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a stalled node looks only at its own shard",
-        run: (Copies, 153),
+        run: (Copies, 47),
         found_by: &["a 200 from a ready node"],
     },
     // Health.
@@ -542,7 +542,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a node that returns takes writes at once",
-        run: (Health, 34),
+        run: (Health, 57),
         found_by: &["a starting node with copies"],
     },
     Mistake {

@@ -8,10 +8,10 @@ pub(super) const OF_CLICKS: &[Mistake] = &[
     lost_in(4, "an untouched like is confirmed alone"),
     lost_in(58, "a report overlooks a rival"),
     lost_in(19, "an older click is redone"),
-    lost_in(19, "a redo beats a later clear"),
-    lost_in(133, "nothing is left of a vote that was taken back"),
+    lost_in(39, "a redo beats a later clear"),
+    lost_in(42, "nothing is left of a vote that was taken back"),
     lost_in(55, "a click is redone however late"),
-    lost_in(111, "a click is redone after its client has gone"),
+    lost_in(53, "a click is redone after its client has gone"),
 ];
 
 const fn lost_in(seed: u64, name: &'static str) -> Mistake {
