@@ -229,8 +229,8 @@ impl Replica {
             Input::JournalFailed => self.replication.journal_stopped(JournalState::Failed),
         }
         // Work in the background goes last, because the input may have made some of it possible.
-        self.quorum.tick(&mut self.replication);
         self.replication.advance_voter();
+        self.quorum.tick(&mut self.replication);
         self.advance_moving();
     }
 

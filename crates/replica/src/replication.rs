@@ -21,7 +21,7 @@
 //! | `group_commit` | all changes that arrive during one sync share the next sync |
 //! | [`peers`], `outbox`, `backlogs` | the links, and the changes that wait for each peer |
 //! | `pending_copies`, `write_set` | clients wait for the disks of voters, and of other zones |
-//! | `voting`, `voter_copies` | the messages with which voters tell their identities, and copy each other's state |
+//! | `voter_messages`, `voter_copies` | the messages with which voters tell their identities, and copy each other's state |
 //! | `health` | whether this node has caught up, and is still current |
 //! | `redo` | a click runs again if a peer knows a newer click of its user |
 //! | `missed_floors` | a deletion or a reopening fails if a peer knows a newer one |
@@ -76,7 +76,7 @@ pub mod peers;
 pub(crate) mod health;
 pub(crate) mod outbox;
 mod backlogs;
-mod voting;
+mod voter_messages;
 mod voter_copies;
 pub(crate) mod pending_copies;
 mod write_set;

@@ -12,7 +12,7 @@
 //! `table/exchange` says which identities this node tells and believes, and `electorate` counts the voters of one list.
 //! The [list](crate::cluster::voters) and the [identities](crate::cluster::identities) are plain values that messages carry.
 //!
-//! This module sends nothing. The replication passes the messages on in `replication/voting.rs`, and asks the table two
+//! This module sends nothing. The replication passes the messages on in `replication/voter_messages.rs`, and asks the table two
 //! questions: which voters are *reachable* for a write, and with which voters this node is *in touch*.
 
 use crate::cluster::identities::PersistedIdentities;

@@ -372,11 +372,6 @@ const CHECKED: &[Mistake] = &[
         run: (OneCopy, 4),
         found_by: &[POST, LIKE],
     },
-    Mistake {
-        name: "a void target is confirmed",
-        run: (OneCopy, 4),
-        found_by: &[DELETED, ERASED, POST],
-    },
     // Shards.
     Mistake {
         name: "a write without a version is sent again",

@@ -210,8 +210,8 @@ impl Node {
         let disk_problem = self.disk_problem();
         let shortage = copies.shortage().map(|shortage| shortage.to_string());
         let refill = self.is_refilling().then(|| RequestError::Refilling.to_string());
-        let lacks_own_vote = copies.voters.is_some_and(|voters| voters.lacks_own_vote);
-        let vote = lacks_own_vote.then(|| self.describe_missing_vote());
+        let has_yet_to_confirm = copies.voters.is_some_and(|voters| voters.has_yet_to_confirm);
+        let vote = has_yet_to_confirm.then(|| self.describe_missing_vote());
         let ready_for_writes =
             readable && [&disk_problem, &shortage, &refill, &vote].iter().all(|it| it.is_none());
         // The detail names one cause: the one that the operator has to remove first.

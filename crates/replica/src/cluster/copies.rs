@@ -97,7 +97,7 @@ pub struct VoterCount {
     pub majority: usize,
     /// Whether the node is a voter that has not begun to confirm writes since its start. Other voters may be enough
     /// for its writes, but a rolling update must not stop one of them yet.
-    pub lacks_own_vote: bool,
+    pub has_yet_to_confirm: bool,
 }
 
 impl Default for CopyStatus {

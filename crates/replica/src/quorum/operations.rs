@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use likewise_state::length::CausalLength;
 
-use crate::limits::{OPERATIONS_CHECK_INTERVAL, OPERATIONS_MAX};
+use crate::limits::{OPERATIONS_CHECK_INTERVAL, OPERATIONS_MAX, WRITE_PAUSE};
 use crate::quorum::Quorum;
 use crate::quorum::read::{QuorumRead, ReadId};
-use crate::quorum::status::reply_statuses;
+use crate::quorum::status::{QuorumMetrics, reply_statuses};
 use crate::quorum::write::Target;
 use crate::replication::Replication;
 use crate::request::answer::{Answer, Durable};
@@ -86,7 +86,10 @@ impl Quorum {
         replication: &mut Replication,
     ) {
         let Some(pending) = self.operations.remove(&request) else { return };
-        let PendingOperation { rounds, is_reader, group_length, .. } = pending;
+        let PendingOperation { step, rounds, is_reader, group_length, .. } = pending;
+        let QuorumMetrics { reads, writes, .. } = &mut self.metrics;
+        *if matches!(step, Some(Step::Write(_))) { writes } else { reads } +=
+            u64::from(result.is_ok());
         let answer = if is_reader {
             Answer::Quorum(result.map(|written| Agreed::on_length(written.value.length(), rounds)))
         } else {
@@ -129,8 +132,9 @@ impl Quorum {
             _ if let Some(confirmed) = replication.abandon_write(request) => {
                 (confirmed, !pending.is_reader)
             }
-            // No voter has been asked yet, because this node still removes the likes of an erased user, or pauses writes.
-            _ => return pending.deadline = replication.now() + pending.timeout,
+            // No voter has been asked yet, because this node pauses writes, or still removes the likes of an erased user.
+            Some(Step::Write(Some(_))) => return pending.deadline += WRITE_PAUSE,
+            _ => return pending.deadline += pending.timeout,
         };
         let majority = replication.peers.voters.electorates()[0].known.majority();
         if may_take_effect && replied.len() >= majority {

@@ -239,7 +239,7 @@ impl Quorum {
         let reports: Vec<&VoterReport> = read.reports.values().map(|(_, report)| report).collect();
         if reports.len() < majority {
             // The grace begins only after a majority.
-            read.next_round_at = None;
+            read.next_round_at.take_if(|_| read.request.is_some());
             return;
         }
         if read.level == Level::Quorum {

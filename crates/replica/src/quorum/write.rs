@@ -134,6 +134,12 @@ impl Quorum {
         if let Some(deleted) = floors.deleted().filter(|_| length.liked() && !pending.is_reader) {
             return self.finish(request, Err(RequestError::Refused(deleted.into())), replication);
         }
+        // This node has dropped the floors and choices in the voters' replies, without which the target may be wrong.
+        if !replication.runtime.memory.has_reserve() {
+            return self.finish(request, Err(Refusal::MemoryFull.into()), replication);
+        } else if !replication.takes_entries() {
+            return self.finish(request, Err(RequestError::ReadOnly(None)), replication);
+        }
         let is_void = floors.length() != CausalLength::UNTOUCHED && length <= floors.length();
         // Only a new like gets the present time. A like that the client or a reader has seen already has a time at other nodes.
         let now = pending.writes.now.filter(|_| seen != Some(length));
@@ -148,7 +154,7 @@ impl Quorum {
         let mut writes = pending.writes.without_writes();
         writes.push_entry(like, value);
         // A reader writes the change of another node, for which a full node still has a reserve.
-        if pending.is_reader && replication.takes_entries() {
+        if pending.is_reader {
             let mut entry = Delta::default();
             entry.push(like, value);
             replication.merge(&entry);
@@ -168,7 +174,8 @@ impl Quorum {
         let pending = self.operations.get_mut(&request).expect("only an open request writes");
         pending.step = Some(Step::Write(target));
         pending.rounds += 1;
-        replication.write_or_wait(Origin::Coordinator(request), writes);
+        replication
+            .write_or_wait(Origin::Coordinator { request, is_reader: pending.is_reader }, writes);
     }
 
     /// A majority has confirmed the write set of a request, or the write has failed.
@@ -180,7 +187,6 @@ impl Quorum {
     ) {
         let Some(pending) = self.operations.get(&request) else { return };
         let mut result = result.and_then(|mut durable| Ok(durable.outcomes.remove(0)?));
-        self.metrics.writes += u64::from(result.is_ok());
         if let (Some(Step::Write(Some(target))), Ok(written)) = (pending.step, &mut result) {
             let like = pending.writes.only().entry().like().expect("a target is that of a like");
             let state = &replication.state;
@@ -188,7 +194,7 @@ impl Quorum {
             // client must get the present version, or a refusal.
             let is_void = written.value.length() > target.length
                 && state.floors_of(like).length() >= target.length;
-            if is_void && target.minds_floors && !mistake!("a void target is confirmed") {
+            if is_void && target.minds_floors {
                 return self.write_target(request, target.length, replication);
             }
             *written = written_at(like, target.answer, state);

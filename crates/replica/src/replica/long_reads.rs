@@ -61,7 +61,7 @@ impl Replica {
             }
             // The next round of counting finds out where the slots are now.
             Origin::Count(request) => self.counted(request, Ok(Lookup::ReadHere)),
-            Origin::Client(_) | Origin::Part(_) | Origin::Coordinator(_) => {
+            Origin::Client(_) | Origin::Part(_) | Origin::Coordinator { .. } => {
                 unreachable!("{origin:?} begins no long read")
             }
         }

@@ -77,7 +77,7 @@ impl Replica {
                 Finished::Answered(Origin::Client(request), answer) => {
                     return Some(Output::Answer { request, answer });
                 }
-                Finished::Answered(Origin::Coordinator(request), Answer::Write(result)) => {
+                Finished::Answered(Origin::Coordinator { request, .. }, Answer::Write(result)) => {
                     self.quorum.write_ended(request, result, &mut self.replication);
                 }
                 finished if self.role.forwarding().is_some() => self.shard_step_finished(finished),

@@ -25,7 +25,7 @@ use likewise_state::slot::Slots;
 use crate::limits::Bounds;
 use crate::message::WriteSet;
 use crate::output::BatchId;
-use crate::request::id::Origin;
+use crate::request::id::{Origin, RequestId};
 use crate::request::write::{Outcome, Writes};
 
 /// The queue of the requests that wait for copies, with their write sets. Peers and the disk acknowledge in order, so
@@ -70,7 +70,7 @@ pub(super) struct FirstRun {
 }
 
 /// A request that waits for its copies.
-pub(super) struct PendingRequest {
+pub(crate) struct PendingRequest {
     pub(super) origin: Origin,
     pub(super) outcomes: Vec<Outcome>,
     /// The batch that makes the writes durable on this node.
@@ -80,6 +80,8 @@ pub(super) struct PendingRequest {
     /// See [`Unconfirmed::slots`].
     pub(super) slots: Slots,
     pub(super) deadline: Duration,
+    /// Whether the deadline may be prolonged, because the client of this `quorum` write still waits.
+    pub(super) is_patient: bool,
     pub(super) first_run: Option<FirstRun>,
 }
 
@@ -90,9 +92,24 @@ impl PendingCopies {
         self.requests.front()
     }
 
-    /// The request of this origin. O(requests).
-    pub(super) fn find(&mut self, origin: Origin) -> Option<&mut PendingRequest> {
-        self.requests.iter_mut().find(|request| request.origin == origin)
+    /// The write of a `quorum` request. O(requests).
+    pub(super) fn find(&mut self, id: RequestId) -> Option<&mut PendingRequest> {
+        let is_it = |origin| matches!(origin, Origin::Coordinator { request, .. } if request == id);
+        self.requests.iter_mut().find(|request| is_it(request.origin))
+    }
+
+    /// Gives the oldest request a new deadline. If that could hold up the error of a plain click, the request moves to the end of
+    /// the queue, and its write set is sent again. O(requests).
+    pub(super) fn prolong_first(&mut self, deadline: Duration) {
+        self.requests[0].deadline = deadline;
+        if self.requests.iter().any(|it| !matches!(it.origin, Origin::Coordinator { .. })) {
+            let count = (self.requests[0].end - self.first_piece) as usize;
+            let pieces = Vec::from_iter(self.pieces.range(..count).cloned());
+            let request = self.pop().expect("the queue has a first request");
+            self.bytes += pieces.iter().map(WriteSet::bytes).sum::<usize>();
+            self.pieces.extend(pieces);
+            self.push(PendingRequest { end: self.end(), ..request });
+        }
     }
 
     /// How many requests wait.

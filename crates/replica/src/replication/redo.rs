@@ -127,7 +127,8 @@ impl Replication {
     }
 
     /// The requests that this node has merged after this one, each with its outcomes. Requests are answered in order, so
-    /// all of them still wait: for their copies, or for the sweep of an erasure.
+    /// all of them still wait: for their copies, or for the sweep of an erasure. Only a `quorum` write that has waited for
+    /// seconds can be overtaken, and a deletion may then be refused without need.
     pub(super) fn runs_after(
         &self,
         first_run: &FirstRun,

@@ -39,7 +39,7 @@ use crate::request::answer::Answer;
 use crate::request::error::RequestError;
 use crate::request::id::{Origin, RequestId};
 use crate::request::majority::Consistency;
-use crate::request::write::{Outcome, Refusal, Write, Writes};
+use crate::request::write::{Refusal, Write, Writes};
 
 impl Replication {
     /// Writes the request of a client, or delays the request while a [write pause](super::write_pause) covers one of
@@ -103,16 +103,14 @@ impl Replication {
         // A restored backup can bring the floor of a user without the user's id. The state must then search for that
         // user, to drop the user's likes. Usually there is no such floor, and this call returns at once.
         state.begin_erased_user_search(FIRST_SEARCH_STEP);
-        let unconfirmed = needs_copies.then(|| self.unconfirmed(writes, &outcomes));
+        let unconfirmed = needs_copies.then(|| {
+            let write_set = write_set_of(writes, &outcomes, &state);
+            // The floor of a user concerns all slots that this node serves.
+            let slots = writes.slots(&state, &self.health.serving.slots);
+            Box::new(Unconfirmed { write_set, slots, first_run: None })
+        });
         let batch = self.commit.next();
         (Merged { outcomes, trace, batch, unconfirmed, division: None }, last_changed)
-    }
-
-    /// What the voters must confirm of these writes. The floor of a user concerns all slots that this node serves.
-    fn unconfirmed(&self, writes: &Writes, outcomes: &[Outcome]) -> Box<Unconfirmed> {
-        let write_set = write_set_of(writes, outcomes, &self.state);
-        let slots = writes.slots(&self.state, &self.health.serving.slots);
-        Box::new(Unconfirmed { write_set, slots, first_run: None })
     }
 
     /// Whether the last write erases a user whose likes are not all gone yet.
@@ -208,8 +206,17 @@ impl Replication {
             let end =
                 self.pending_copies.push_write_set(write_set, self.runtime.bounds.frame_entries);
             let deadline = self.now() + COPIES_TIMEOUT;
-            let request =
-                PendingRequest { origin, outcomes, batch, end, slots, deadline, first_run };
+            let is_patient = matches!(origin, Origin::Coordinator { .. });
+            let request = PendingRequest {
+                origin,
+                outcomes,
+                batch,
+                end,
+                slots,
+                deadline,
+                is_patient,
+                first_run,
+            };
             return self.pending_copies.push(request);
         }
         if self.commit.is_durable(batch) {
@@ -238,7 +245,7 @@ impl Replication {
             let is_durable = self.commit.is_durable(first.batch)
                 || mistake!("the own disk counts before its sync");
             // The zone of this node is one of the copies, so the write must be on this disk first.
-            let has_copies = is_durable && self.peers.has_enough_copies(first.end, &first.slots);
+            let has_copies = is_durable && self.peers.has_enough_copies(first);
             let is_writable = self.commit.is_writable();
             let is_reported = has_copies && self.pending_copies.is_first_reported();
             if is_reported && self.takes_entries() {
@@ -254,23 +261,12 @@ impl Replication {
             if !has_copies && is_writable && self.now() < first.deadline {
                 return;
             }
-            let PendingRequest { origin, mut outcomes, first_run, .. } =
-                self.pending_copies.pop().expect("the queue has a first request");
-            // The timeout of a `quorum` write may be longer. Such a write goes to the end of the queue, and holds nothing up.
-            if let (Origin::Coordinator(_), Some(first_run)) = (origin, first_run)
-                && !has_copies
-                && is_writable
-            {
-                self.review_outcomes(&first_run, &mut outcomes);
-                let mut unconfirmed = self.unconfirmed(&first_run.writes, &outcomes);
-                unconfirmed.first_run = Some(first_run);
-                let (unconfirmed, batch) = (Some(unconfirmed), self.commit.next());
-                self.wait_for_disk(
-                    origin,
-                    Merged { outcomes, trace: None, batch, unconfirmed, division: None },
-                );
+            if !has_copies && is_writable && first.is_patient {
+                self.pending_copies.prolong_first(self.now() + COPIES_TIMEOUT);
                 continue;
             }
+            let PendingRequest { origin, outcomes, .. } =
+                self.pending_copies.pop().expect("the queue has a first request");
             mistake!("a write without copies is acknowledged at its deadline" => let has_copies = is_durable);
             // After an error the write stays merged, and still spreads. So each error says that the outcome is unknown.
             let answer = match (has_copies, is_writable) {
@@ -296,8 +292,8 @@ impl Replication {
     /// Lets the write of a `quorum` request end at its next deadline, because the client has been told that the time is up.
     /// Returns the numbers of the voters that have confirmed the write, or `None` if its write set does not wait yet.
     pub(crate) fn abandon_write(&mut self, request: RequestId) -> Option<BTreeSet<usize>> {
-        let pending = self.pending_copies.find(Origin::Coordinator(request))?;
-        pending.first_run = None;
+        let pending = self.pending_copies.find(request)?;
+        pending.is_patient = false;
         Some(self.peers.confirming_voters(pending.end, self.commit.is_durable(pending.batch)))
     }
 }

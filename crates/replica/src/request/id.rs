@@ -15,7 +15,8 @@ pub(crate) enum Origin {
     /// The replica itself, which has divided the writes of a client between shards.
     Part(PartId),
     /// The replica itself, which has decided what to write for the `quorum` or `linearizable` request of this client.
-    Coordinator(RequestId),
+    /// A reader writes a length back, which needs a majority but no zones.
+    Coordinator { request: RequestId, is_reader: bool },
     /// The replica itself, which counts the likes of a user before it erases them for this client.
     Count(RequestId),
 }

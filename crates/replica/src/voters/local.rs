@@ -28,7 +28,7 @@
 //! copy made since the last restart can't be recognized by the data itself. That is why a resuming voter copies too:
 //! from a majority of the others or from all of them, active or not. If they don't come within
 //! [`RESUME_TIMEOUT`], it trusts its data, and needs only those that make a majority together with it. Otherwise two
-//! restarted voters of three could not vote until the third came back.
+//! restarted voters of three could confirm nothing until the third came back.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -49,9 +49,9 @@ const CLAIMS_IN_A_ROW: u32 = 3;
 pub enum VoterStatus {
     /// It was restarted with its data, and waits until enough other voters know that.
     Resuming,
-    /// It has lost its data, and copies the state of other voters.
+    /// It has lost its data, and copies the state of other voters. The API calls this `fresh`.
     Syncing,
-    /// It makes durable what it has copied.
+    /// It makes durable what it has copied. The API calls this `settling`.
     Persisting,
     /// Its replies count.
     Active,
@@ -301,7 +301,7 @@ impl LocalVoter {
     /// data.
     ///
     /// A node that was not active yet claims a new identity. One that was active until another node took over leaves
-    /// the vote to that one until it is restarted. The successor may have replied since, and to displace it would be
+    /// the name to that one until it is restarted. The successor may have replied since, and to displace it would be
     /// to lose the data of one more voter.
     fn displaced(&mut self, known: &mut VoterIdentities, now: Duration) {
         let was_active = self.status == VoterStatus::Active;

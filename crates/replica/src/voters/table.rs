@@ -109,7 +109,7 @@ impl VoterTable {
     /// | It syncs each change, unless this node runs with one copy. | A power failure could undo its confirmation. |
     ///
     /// The voter counts only for the slots that it [confirms](crate::shards::moving), because another shard may have taken
-    /// the others over. This node counts for itself while it is an active voter.
+    /// the others over. [`Self::recount`] adds this node itself while it is an active voter.
     fn counted_voter(&self, link: LinkId, linked: &LinkedNode) -> Option<(usize, Voter)> {
         let (peer, told) = (&linked.peer, linked.told.as_ref()?);
         let slots = linked.confirms.unwrap_or(linked.serves);
@@ -227,8 +227,8 @@ impl VoterTable {
         // Slots that the other voters of this shard don't confirm either are still on their way here.
         let due = own.slots_confirmed_by(|_| true) & owned;
         self.has_confirmed |= self.is_active() && self.own_slots().includes(&due);
-        let lacks_own_vote = self.local.is_some() && !self.has_confirmed;
-        Some(VoterCount { reachable, majority, lacks_own_vote })
+        let has_yet_to_confirm = self.local.is_some() && !self.has_confirmed;
+        Some(VoterCount { reachable, majority, has_yet_to_confirm })
     }
 }
 

@@ -156,6 +156,33 @@ fn a_write_waits_for_its_voters_as_long_as_its_timeout_says() {
 }
 
 #[test]
+fn a_patient_write_does_not_hold_up_the_error_of_a_plain_click() {
+    let mut cluster = start(&["x", "y", "z"].map(in_zone), &["a"], Bounds::default());
+    (1..3).for_each(|voter| cluster.nodes[voter].disk_is_paused = true);
+    let patient = Consistency::Majority(LINEARIZABLE, 3 * COPIES_TIMEOUT);
+    let request = cluster.write_all(0, set("ann", Action::Like, Some(0)).with_consistency(patient));
+    let began = cluster.now;
+    let plain = cluster.commit(0, Writes::one(like("bob"), Action::Like, None));
+    assert_eq!(
+        (plain, cluster.now - began),
+        (Err(RequestError::CopiesUnconfirmed), COPIES_TIMEOUT)
+    );
+    cluster.resume_disk(1);
+    assert!(matches!(cluster.answer(0, request), Answer::Write(Ok(_))));
+}
+
+#[test]
+fn a_read_writes_a_length_back_without_waiting_for_zones() {
+    let mut cluster = start(&["x", "x", "y"].map(in_zone), &["a"], Bounds::default());
+    cluster.disconnect_from(2, 0..2);
+    let mut only_at_one = Delta::default();
+    only_at_one.push(like("ann"), CausalLength::new(1).unwrap());
+    cluster.nodes[1].state.merge_delta(&only_at_one);
+    let agreed = cluster.execute(0, Operation::length(Level::Quorum, like("ann"))).unwrap();
+    assert_eq!((agreed.length.value(), agreed.rounds), (1, 2));
+}
+
+#[test]
 fn a_write_keeps_its_target_when_the_voters_report_a_later_click() {
     let mut cluster = Cluster::voting(4, 3);
     let request = cluster.write_all(3, set("ann", Action::Like, None));

@@ -41,7 +41,7 @@ pub(super) fn encode(lines: &mut Lines<'_>, view: &QuorumStatus) -> fmt::Result 
     lines.counters("votes_agreements", help, None, "rounds", rounds)?;
     let help = "Requests to voters that were retried";
     lines.counter("votes_asked_again", help, metrics.retries)?;
-    let help = "Bytes of messages between voters";
+    let help = "Bytes of the requests and replies with which nodes read from the voters";
     lines.bytes("votes_sent", help, metrics.bytes_sent)?;
     let help = "Entries sent to resolve differences between voters";
     lines.counter("votes_entries_sent", help, metrics.entries_sent)?;

@@ -15,5 +15,9 @@ pub(super) const OF_CLICKS: &[Mistake] = &[
 ];
 
 const fn lost_in(seed: u64, name: &'static str) -> Mistake {
-    Mistake { name, run: (Clicks, seed), found_by: &["the last click stands"] }
+    Mistake {
+        name,
+        run: (Clicks, seed),
+        found_by: &["the last click stands", "a majority has met"],
+    }
 }

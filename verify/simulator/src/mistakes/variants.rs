@@ -91,7 +91,13 @@ pub const VARIANTS: &[(&str, &str)] = &[
     ("a new node skips the slots that its peer does not serve", "--without copies"),
     ("a node that can't be linked counts for this shard", "--without copies"),
     ("new nodes make a majority", "--without copies"),
-    ("a learner counts before it has met a majority", "--only 0,2,3,4,5,6,8,9,10,11,12,14,15,16,17,18,19 --without copies,padding,votes"),
-    ("a move does not count voters", "--only 2,3,5,6,8,9,10,11,12,13,14,15,16,18 --without all-but-two-users,weak-disks"),
+    (
+        "a learner counts before it has met a majority",
+        "--only 0,2,3,4,5,6,8,9,10,11,12,14,15,16,17,18,19 --without copies,padding,votes",
+    ),
+    (
+        "a move does not count voters",
+        "--only 2,3,5,6,8,9,10,11,12,13,14,15,16,18 --without all-but-two-users,weak-disks",
+    ),
     ("a handover counts under another map", "--without loss,tail"),
 ];

@@ -18,7 +18,6 @@ use std::ops::Range;
 use std::time::Duration;
 
 use likewise_state::mistake;
-use likewise_state::slot::Slots;
 
 use super::Peers;
 use super::receivers::Receiver;
@@ -26,8 +25,9 @@ use crate::cluster::copies::count_zones;
 use crate::cluster::member::{Direction, LinkId, NodeId};
 use crate::limits::TICK_MIN;
 use crate::message::Message;
-use crate::replication::pending_copies::PendingCopies;
+use crate::replication::pending_copies::{PendingCopies, PendingRequest};
 use crate::replication::runtime::Runtime;
+use crate::request::id::Origin;
 use crate::voters::electorate::Voter;
 use crate::voters::table::VoterTable;
 
@@ -108,12 +108,14 @@ impl Peers {
         count_zones(settings.chain([&self.copy_settings]))
     }
 
-    /// Whether enough zones have the pieces before `end`, and enough voters of these slots. This node is counted, so the
-    /// caller must check that the writes are on this node's disk.
-    pub(crate) fn has_enough_copies(&self, end: u64, slots: &Slots) -> bool {
-        let has_majority = self.voters.carry(*slots, |voter| self.has_confirmed(voter, end));
+    /// Whether a majority of the voters and enough zones have the write set of a request. This node is counted, so the caller
+    /// must check that the writes are on this node's disk.
+    pub(crate) fn has_enough_copies(&self, request: &PendingRequest) -> bool {
+        let has_majority =
+            self.voters.carry(request.slots, |it| self.has_confirmed(it, request.end));
+        let is_read = matches!(request.origin, Origin::Coordinator { is_reader: true, .. });
         (has_majority || mistake!("a write needs no voters"))
-            && (!self.counts_voters() || self.has_enough_zones(end))
+            && (is_read || !self.counts_voters() || self.has_enough_zones(request.end))
     }
 
     /// The numbers of the voters of this shard that have the pieces before `end`. This node has them if they `are_durable`.

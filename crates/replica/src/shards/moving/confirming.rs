@@ -66,8 +66,8 @@ impl Moving {
     /// The other shards whose voters may confirm slots, or may have the only majority for some writes.
     pub(super) fn other_voting_shards(&self) -> impl Iterator<Item = &Shard> {
         let placement = &self.placement;
-        let may_vote = |shard: &&Shard| **shard != placement.shard && !self.is_emptied(shard);
-        placement.map().all().filter(may_vote)
+        let may_confirm = |shard: &&Shard| **shard != placement.shard && !self.is_emptied(shard);
+        placement.map().all().filter(may_confirm)
     }
 
     /// Whether a shard is closed, and has given all its slots away since.

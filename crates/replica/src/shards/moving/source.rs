@@ -83,7 +83,7 @@ enum Stage {
     Pushing,
     /// The source waits until the destination has acknowledged all that was in the outbox at the mark. Then the
     /// destination has all reconciled slots. The digests are those of the unconfirmed orphans at the mark. The slots
-    /// are the orphans whose votes the destination waited for then.
+    /// are the orphans whose handover the destination waited for then.
     Delivering(Mark, BTreeMap<usize, Digest>, Box<Slots>),
     /// The source has sent `Delivered`, and waits for the `Confirm`, which will count for these digests.
     Delivered(BTreeMap<usize, Digest>),

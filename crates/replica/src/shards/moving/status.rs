@@ -123,9 +123,9 @@ impl Moving {
         let mut owners =
             self.placement.owners.iter().filter(|(_, slots)| slots.intersects(&leaving));
         let without_majority = || {
-            let needs_votes =
+            let needs_voters =
                 !(status.incoming | status.outgoing).is_empty() && peers.counts_voters();
-            let shard = self.shard_without_majority(peers).filter(|_| needs_votes)?;
+            let shard = self.shard_without_majority(peers).filter(|_| needs_voters)?;
             Some(Obstacle::NoVoters { shard: shard.clone() })
         };
         let at_owner = owners.find_map(|(owner, _)| self.obstacle_at(owner, peers));
