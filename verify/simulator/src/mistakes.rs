@@ -347,11 +347,6 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake { name: "voters reply before the sync", run: (OneCopy, 230), found_by: &[POST, LIKE] },
     Mistake {
-        name: "replies of replaced voters count",
-        run: (OneCopy, 88),
-        found_by: &[POST, LIKE],
-    },
-    Mistake {
         name: "readers join a round that has started",
         run: (OneCopy, 33),
         found_by: &[POST],

@@ -234,7 +234,7 @@ impl Quorum {
         let Some(read) = self.reads.get_mut(&id) else { return };
         // A voter with a later identity may have lost what it has reported under the earlier one.
         read.reports.retain(|&voter, (identity, _)| {
-            known.of(voter) == *identity || mistake!("replies of replaced voters count")
+            known.of(voter) == *identity || mistake!("a replaced voter confirms")
         });
         let reports: Vec<&VoterReport> = read.reports.values().map(|(_, report)| report).collect();
         if reports.len() < majority {

@@ -122,8 +122,7 @@ impl VoterTable {
         let identity = told.identities.of(number);
         let is_active = told.is_active || mistake!("a voter confirms before it is active");
         let is_latest = self.electorates[index].known.of(number) == identity
-            || mistake!("a replaced voter confirms")
-            || mistake!("replies of replaced voters count");
+            || mistake!("a replaced voter confirms");
         let is_safe = peer.copies.storage == Storage::SyncedDisk || !self.confirms_all_writes;
         let voter = Voter { link: Some(link), number, identity, slots };
         (is_active && is_latest && is_safe).then_some((index, voter))

@@ -12,10 +12,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "--only 0,2,3,4,5,6,7,8,9,10,12,13,14,15,16,17,18,19 --without clients-of-votes",
     ),
     (
-        "the length of a like is not written back",
-        "--only 0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,16,17,18,19 --without all-but-one-post,batches,drift",
-    ),
-    (
         "a confirmation counts although something came since",
         "--only 2,3,4,5,7,8,9,10,12,13,14,15,16,17,18,19 --without link-spare,padding,posts-at-once,snapshots,tail,votes",
     ),
@@ -63,19 +59,12 @@ pub const VARIANTS: &[(&str, &str)] = &[
     ("the own disk counts before its sync", "--without duplicates,loss"),
     ("a list may drop a majority", "--without all-but-ten-requests"),
     ("only the list of the last activity binds", "--without all-but-ten-requests"),
-    ("the first page of a replay has items", "--without all-but-two-users,batches"),
-    (
-        "replies of replaced voters count",
-        "--only 0,1,2,3,4,5,6,7,8,9,10,12,13,14,17,18,19 --without drift,duplicates,loss,merged,snapshots",
-    ),
     (
         "a node stops serving before its outbox has arrived",
         "--without last-move,loss,padding,snapshots,weak-disks",
     ),
     ("voters confirm a displaced choice without its winner", "--without link-spare"),
-    ("a displaced choice is not journaled", "--without last-move,machines-without-a-vote"),
     ("the feed sends the values in the journal", "--without padding"),
-    ("runs are counted", "--without all-but-ten-requests,batches"),
     (
         "a scan goes on in another process",
         "--only 0,1,2,3,4,5,6,8,9,10,11,12,13,14,15,16,17,19 --without all-but-one-post,bounds,machines-without-a-vote,padding,quorum-posts",
@@ -100,4 +89,14 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "--only 2,3,5,6,8,9,10,11,12,13,14,15,16,18 --without all-but-two-users,weak-disks",
     ),
     ("a handover counts under another map", "--without loss,tail"),
+    ("the choice that arrives first wins", "--without all-but-one-post"),
+    ("a displaced choice is not journaled", "--without local-writes,loss"),
+    ("runs are counted", "--without all-but-ten-requests,batches,bounds,quorum-posts"),
+    ("the first page of a replay has items", "--without quorum-posts"),
+    (
+        "the length of a like is not written back",
+        "--only 0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,16,17,18,19 --without all-but-one-client,all-but-one-post,batches,drift,last-move",
+    ),
+    ("a member that is back has still left", "--without copies"),
+    ("the last linked node speaks for its shard", "--without copies"),
 ];
