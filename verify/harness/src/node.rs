@@ -175,10 +175,6 @@ impl Setup {
         command.arg("--data").arg(&self.data);
         command.args(self.joins.iter().flat_map(|address| ["--join", address]));
         command.args(&self.more);
-        // A node without a disk can keep no second copy, so `--in-memory` stands for one copy too.
-        if self.has("--in-memory") && self.has("--cluster") && !self.has("--min-copies") {
-            command.arg(ONE_COPY);
-        }
         command.stdin(if self.has(FAULTS) { Stdio::piped() } else { Stdio::null() });
         command.stdout(Stdio::null()).stderr(Stdio::piped());
         let mut command = binary::without_settings(command);

@@ -92,7 +92,13 @@ fn long_posts_are_combined() {
 
 #[test]
 fn a_node_that_waits_for_its_peers_tells_no_number_of_posts() {
-    let node = node(&["--cluster", "127.0.0.1:0", "--expect-nodes", "2"]);
+    let node = node(&[
+        "--cluster",
+        "127.0.0.1:0",
+        likewise_harness::node::ONE_COPY,
+        "--expect-nodes",
+        "2",
+    ]);
     let mut client = Client::of(&node);
     for line in ["DBSIZE", "INFO keyspace"] {
         let reply = client.say(line);
