@@ -78,11 +78,9 @@ impl Side {
                 format!("list {voters_hash:016x}, active {is_active}, seats {seats}")
             }
             Message::CopyState { voters_hash, generation, digests } => {
-                let whole: Vec<u8> = digests.iter().flat_map(|digest| digest.to_bytes()).collect();
-                let filled = digests.iter().filter(|&&slot| slot != Digest::default()).count();
-                let sum = crc32c::crc32c(&whole);
                 format!(
-                    "list {voters_hash:016x}, term {generation}, {filled} slots filled, crc32c {sum:08x}"
+                    "list {voters_hash:016x}, term {generation}, {}",
+                    slot_summary(&digests[..])
                 )
             }
             Message::StateCopied { voters_hash, generation, is_active } => {
@@ -133,6 +131,12 @@ pub(crate) fn hello(bytes: &[u8], key: &DigestKey) -> String {
         fuzz::hello(bytes, key).unwrap();
     let traces = if takes_contexts { ", takes contexts" } else { "" };
     format!("Hello node {node}, name {name}, http {http}, incarnation {incarnation}{traces}")
+}
+
+fn slot_summary(digests: &[Digest]) -> String {
+    let whole: Vec<u8> = digests.iter().flat_map(|digest| digest.to_bytes()).collect();
+    let filled = digests.iter().filter(|&&slot| slot != Digest::default()).count();
+    format!("{filled} slots filled, crc32c {:08x}", crc32c::crc32c(&whole))
 }
 
 fn voter_request(request: &VoterRequest) -> String {
