@@ -123,9 +123,9 @@ fn no_zone_may_have_the_voters_that_a_majority_needs() {
 }
 
 #[test]
-fn a_move_is_a_finding_only_without_voters() {
-    for (voters, is_finding) in [("n0,n1,n2", false), ("", true)] {
-        let mut survey = with_copies(3, 2, voters);
+fn a_move_is_a_finding_only_with_one_copy() {
+    for (copies, voters, is_finding) in [(2, "n0,n1,n2", false), (1, "", true)] {
+        let mut survey = with_copies(3, copies, voters);
         facts(&mut survey.members[0]).is_moving = true;
         assert_eq!(check(&survey).has(MoveInProgress), is_finding);
     }
