@@ -84,7 +84,8 @@ impl Replication {
                 self.peers.receivers.get(&copy.node).filter(|it| it.link == copy.sent_on);
             let Some(outbox) = receiver.map(|receiver| &receiver.outbox) else { return false };
             let is_done = !outbox.is_transferring()
-                && outbox.has_acknowledged(*copy.last_frame.get_or_insert(outbox.last_frame()));
+                && outbox
+                    .has_acknowledged(*copy.last_frame.get_or_insert_with(|| outbox.last_frame()));
             if is_done {
                 self.runtime.send(link, &copy.reply);
             }
