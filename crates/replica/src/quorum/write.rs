@@ -140,7 +140,7 @@ impl Quorum {
         } else if !replication.takes_entries() {
             return self.finish(request, Err(RequestError::ReadOnly(None)), replication);
         }
-        let is_void = floors.length() != CausalLength::UNTOUCHED && length <= floors.length();
+        let is_void = is_under(floors.length(), length);
         // Only a new like gets the present time. A like that the client or a reader has seen already has a time at other nodes.
         let now = pending.writes.now.filter(|_| seen != Some(length));
         let value = if is_void || held.length() == length { held } else { Value::new(length, now) };
@@ -193,7 +193,7 @@ impl Quorum {
             // A voter has reported a clear or a deletion that this node had missed. No reader would find the like, so the
             // client must get the present version, or a refusal.
             let is_void = written.value.length() > target.length
-                && state.floors_of(like).length() >= target.length;
+                && is_under(state.floors_of(like).length(), target.length);
             if is_void && target.minds_floors {
                 return self.write_target(request, target.length, replication);
             }
@@ -226,6 +226,11 @@ fn decide(
         Some(deleted) if action == Action::Like => Err(deleted.into()),
         _ => target(held, action, seen),
     }
+}
+
+/// Whether there is a floor, and it makes this length void.
+fn is_under(floor: CausalLength, length: CausalLength) -> bool {
+    floor != CausalLength::UNTOUCHED && length <= floor
 }
 
 /// The outcome of a write for which the voters agree on this length. The time is that of this node.

@@ -197,6 +197,16 @@ fn a_write_keeps_its_target_when_the_voters_report_a_later_click() {
 }
 
 #[test]
+fn an_unlike_that_has_seen_no_like_takes_one_round_trip_and_leaves_the_like() {
+    let mut cluster = Cluster::voting(4, 3);
+    assert_eq!(cluster.agree(3, set("ann", Action::Like, None)), Ok(1));
+    let began = cluster.now;
+    assert_eq!(cluster.agree(3, set("ann", Action::Unlike, Some(0))), Ok(0));
+    assert_eq!(cluster.now - began, Duration::from_micros(600));
+    assert_eq!(cluster.execute(3, count()).unwrap().likes, 1);
+}
+
+#[test]
 fn a_stronger_read_sees_a_plain_click_that_its_node_has_missed() {
     for level in [Level::Quorum, LINEARIZABLE] {
         let mut cluster = start(&["x", "y", "z"].map(in_zone), &["a"], Bounds::default());
