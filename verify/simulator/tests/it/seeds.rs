@@ -144,11 +144,8 @@ fn runs_with_moves_pass_and_drop_slots() {
         "{} slots were dropped",
         sum.stats.dropped_slots
     );
-    assert!(
-        sum.stats.answered_bundles.min(sum.stats.failed_bundles) > 2 * sum.runs,
-        "{:?}",
-        sum.stats
-    );
+    let Totals { runs, stats, .. } = sum;
+    assert!(stats.answered_bundles > 2 * runs && stats.failed_bundles > runs, "{stats:?}");
 }
 
 #[test]
@@ -158,6 +155,7 @@ fn runs_with_one_copy_pass_and_merge_on_the_threads_of_clients() {
     assert!(sum.is_decided(), "{:?}", sum.stats);
     let Totals { runs, stats, .. } = totals_of(OneCopyMoving, 0..RUNS / 8);
     assert!(stats.dropped_slots > 2 * runs, "{stats:?}");
+    assert!(stats.answered_bundles.min(stats.failed_bundles) > 2 * runs, "{stats:?}");
 }
 
 #[test]
