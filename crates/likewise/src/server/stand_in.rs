@@ -13,7 +13,6 @@ use likewise_journal::disk::file::FileDisk;
 use likewise_node::cluster::Cluster;
 use likewise_node::memory::MemoryLimit;
 use likewise_node::node::{Node, NodeThread, Role};
-use likewise_replica::cluster::copies::CopySettings;
 use likewise_replica::cluster::member::Peer;
 use likewise_replica::cluster::start::Start;
 use likewise_server::api::{Api, ApiConfig};
@@ -44,7 +43,7 @@ impl StandIn {
     ) -> Self {
         let role = Role { shard: config.own_shard.clone(), ..Role::default() };
         // The stand-in has no voters, so it can count no copies. It expects a peer and gets no link, so it stays joining.
-        let peer = Peer { copies: CopySettings::default(), ..me.clone() };
+        let peer = Peer::named(me.node, me.name.clone());
         let (node, thread) =
             Node::start_as::<FileDisk>(&peer, Start::joining(2), empty, None, role);
         if let Some(limit) = MemoryLimit::new(config.memory_max) {
