@@ -348,7 +348,7 @@ const CHECKED: &[Mistake] = &[
     Mistake { name: "voters reply before the sync", run: (OneCopy, 230), found_by: &[POST, LIKE] },
     Mistake {
         name: "readers join a round that has started",
-        run: (OneCopy, 33),
+        run: (OneCopy, 16_943),
         found_by: &[POST],
     },
     Mistake {

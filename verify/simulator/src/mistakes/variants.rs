@@ -91,12 +91,15 @@ pub const VARIANTS: &[(&str, &str)] = &[
     ("a handover counts under another map", "--without loss,tail"),
     ("the choice that arrives first wins", "--without all-but-one-post"),
     ("a displaced choice is not journaled", "--without local-writes,loss"),
-    ("runs are counted", "--without all-but-ten-requests,batches,bounds,quorum-posts"),
-    ("the first page of a replay has items", "--without quorum-posts"),
-    (
-        "the length of a like is not written back",
-        "--only 0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,16,17,18,19 --without all-but-one-client,all-but-one-post,batches,drift,last-move",
-    ),
     ("a member that is back has still left", "--without copies"),
     ("the last linked node speaks for its shard", "--without copies"),
+    ("suspicion is not refuted", "--without clients-of-votes,troubles"),
+    ("the floor of a post is taken to be above all that it removes", "--without all-but-one-post"),
+    (
+        "the first page of a replay has items",
+        "--without all-but-two-users,posts-at-once,quorum-posts",
+    ),
+    ("the length of a like is not written back", "--without all-but-ten-requests"),
+    ("readers join a round that has started", "--only none --without drift,local-writes,tail"),
+    ("runs are counted", "--without all-but-ten-requests,machines-without-a-vote,padding"),
 ];
