@@ -7,6 +7,7 @@ mod splits;
 mod growth;
 mod lists;
 mod moves;
+mod stronger_reads;
 
 use likewise_harness::client::{agent, send};
 use likewise_harness::growing::Growing;

@@ -10,9 +10,6 @@
 use std::time::Duration;
 
 use likewise_replica::request::majority::{Agreed, Level, Operation};
-use likewise_state::digest::Digest;
-use likewise_state::id::{Kinds, PostId, UserId};
-use likewise_state::kinds::PostKinds;
 
 use crate::api::Api;
 use crate::consistency::Consistency;
@@ -86,19 +83,6 @@ fn timeout(text: &str) -> Result<Duration, ApiError> {
 }
 
 impl Api {
-    /// Reads the choices of a group from a majority of the voters. They can't agree on all kinds of a post.
-    pub(crate) async fn agree_on_group(
-        &self,
-        post: PostId<'_>,
-        kinds: Kinds<'_>,
-        user: Option<UserId<'_>>,
-        timeout: Duration,
-    ) -> Result<(PostKinds, Digest), ApiError> {
-        let group = kinds.named().ok_or_else(|| only_local("kind=*"))?;
-        let agreed = self.agree(Operation::group(post, group, user), timeout).await?;
-        Ok((agreed.kinds.expect("the read of a group returns its choices"), agreed.digest))
-    }
-
     /// Reads from a majority of the voters.
     pub(crate) async fn agree(
         &self,

@@ -321,7 +321,10 @@ async fn read_group(
 ) -> Result<PostKinds, ApiError> {
     let (post, kinds, user) = (like.post, like.kind.into(), Some(like.user));
     Ok(match voters {
-        Some(voters) => api.agree_on_group(post, kinds, user, voters.timeout).await?.0,
+        Some(voters) => {
+            let agreed = api.agree(Operation::group(post, like.kind, user), voters.timeout).await?;
+            agreed.kinds.expect("the read of a group returns its choices")
+        }
         None => {
             let kind = PostBatchKinds { kinds, newest: 0 };
             let batch = PostBatch { posts: vec![post], kind, user, among: None, names_max: 0 };

@@ -8,7 +8,6 @@ use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::posts::PostAnswer;
 use likewise_api::problem::ProblemDocument;
-use likewise_replica::request::majority::Operation;
 use likewise_state::id::{Kinds, PostId};
 use likewise_state::query::kinds::{Reactions, SummaryOfKinds};
 use likewise_state::query::posts::Summary;
@@ -53,29 +52,29 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     let parameters = ToCount::parse(uri)?;
     let post = parameters.post()?;
     let kinds = parameters.kinds(requester, Disclosure::Counts)?;
+    let timeout = parameters.quorum_timeout(api.consistency)?;
     // The boxes keep the future of a plain count small.
-    let (likes, shown, digest) = match (kinds.one(), parameters.quorum_timeout(api.consistency)?) {
+    let (likes, shown, digest, deleted) = match (kinds.one(), timeout) {
+        (_, Some(timeout)) => {
+            let read = deletion::agree_on_post(api, post, kinds, None, timeout);
+            let (agreed, deleted) =
+                Box::pin(in_turn(visitor.filter(|_| kinds.one().is_none()), read)).await?;
+            (agreed.likes, agreed.kinds, agreed.digest, deleted)
+        }
         (Some(kind), None) => {
             let (likes, digest) = api.node.read(&Summary { post, kind }).await?;
-            (likes, None, digest)
+            (likes, None, digest, false)
         }
-        (Some(kind), Some(timeout)) => {
-            let agreed = Box::pin(api.agree(Operation::count(post, kind, None), timeout)).await?;
-            (agreed.likes, None, agreed.digest)
-        }
-        (None, timeout) => {
-            let read = async {
-                match timeout {
-                    None => Ok(api.node.read(&SummaryOfKinds(post, kinds)).await?),
-                    Some(timeout) => api.agree_on_group(post, kinds, None, timeout).await,
-                }
-            };
-            let (all, digest) = Box::pin(in_turn(visitor, read)).await?;
-            let counts = all.kinds.into_iter().map(|shown| (shown.kind.into(), shown.likes));
-            (all.likes, Some(counts.collect()), digest)
+        (None, None) => {
+            let read = async { Ok(api.node.read(&SummaryOfKinds(post, kinds)).await?) };
+            let (all, digest) = Box::pin(in_turn::<_, ApiError>(visitor, read)).await?;
+            (all.likes, Some(all), digest, false)
         }
     };
-    let deleted = likes == 0 && deletion::is_deleted(api, post).await?;
+    let deleted =
+        deleted || timeout.is_none() && likes == 0 && deletion::is_deleted(api, post).await?;
+    let shown =
+        shown.map(|all| all.kinds.into_iter().map(|it| (it.kind.into(), it.likes)).collect());
     let kind = non_default(kinds);
     let answer = PostAnswer { post: post.as_str(), kind, likes, kinds: shown, deleted };
     // The digest covers the likes and unlikes of all kinds. Without a secret cluster key, a visitor could test guesses against
