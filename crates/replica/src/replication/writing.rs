@@ -88,10 +88,7 @@ impl Replication {
     pub(super) fn merge_writes(&mut self, writes: &Writes) -> (Merged, Option<EntryRef>) {
         let state = self.state.clone();
         let memory = self.runtime.memory;
-        let is_by_majority = writes.consistency != Consistency::Local
-            && !mistake!("a quorum write needs no write set");
-        let needs_copies =
-            is_by_majority || self.peers.counts_voters() && !mistake!("one disk is enough");
+        let needs_copies = self.needs_copies(writes);
         // The write set of an erasure leaves only after the sweep, and no write set has a trace context.
         let is_in_write_set = needs_copies && !writes.concerns_floors() && writes.trace.is_none();
         let source = if is_in_write_set { Source::WriteSet } else { Source::Other };
@@ -111,6 +108,12 @@ impl Replication {
         });
         let batch = self.commit.next();
         (Merged { outcomes, trace, batch, unconfirmed, division: None }, last_changed)
+    }
+
+    /// Whether the client of these writes waits for a majority of the voters.
+    fn needs_copies(&self, writes: &Writes) -> bool {
+        writes.consistency != Consistency::Local && !mistake!("a quorum write needs no write set")
+            || self.peers.counts_voters() && !mistake!("one disk is enough")
     }
 
     /// Whether the last write erases a user whose likes are not all gone yet.
@@ -147,9 +150,7 @@ impl Replication {
                 return Err(RequestError::TooFewCopies(Shortage::Moving));
             }
         }
-        let waits_for_copies =
-            self.peers.counts_voters() || writes.consistency != Consistency::Local;
-        if !writes.is_empty() && waits_for_copies && self.pending_copies.is_full(bounds) {
+        if !writes.is_empty() && self.needs_copies(writes) && self.pending_copies.is_full(bounds) {
             return Err(RequestError::Overloaded);
         }
         let is_full = self.commit.bytes() + writes.bytes() > bounds.batch_bytes;
