@@ -126,6 +126,7 @@ impl Quorum {
         replication: &mut Replication,
     ) {
         let Some(pending) = self.operations.get_mut(&request) else { return };
+        let is_reading = matches!(pending.step, Some(Step::Read(_)));
         // A write that was sent may still reach a majority after the error, and the client must be told so.
         let (replied, may_take_effect): (BTreeSet<usize>, bool) = match pending.step {
             Some(Step::Read(id)) => (self.leave_read(id, request), false),
@@ -141,6 +142,8 @@ impl Quorum {
             // The zones or the disk of this node are late.
             return self.finish(request, Err(RequestError::CopiesUnconfirmed), replication);
         }
+        // Enough voters have reported, so the time has run out because their states differ.
+        let is_contended = is_contended || is_reading && replied.len() >= majority;
         self.metrics.contended += u64::from(is_contended);
         self.metrics.timed_out += u64::from(!is_contended);
         let voters = reply_statuses(&replied, &replication.peers);
