@@ -66,8 +66,9 @@ use status::QuorumMetrics;
 pub(crate) struct Quorum {
     /// Requests and replies that are sent at the end of the turn.
     outgoing: BTreeMap<LinkId, Outgoing>,
-    operations: BTreeMap<RequestId, PendingOperation>,
-    reads: BTreeMap<ReadId, QuorumRead>,
+    /// The boxes keep the nodes of the maps small, which makes them cheap to allocate and to shift.
+    operations: BTreeMap<RequestId, Box<PendingOperation>>,
+    reads: BTreeMap<ReadId, Box<QuorumRead>>,
     /// The read that each open round belongs to.
     rounds: BTreeMap<RoundId, ReadId>,
     /// The read that linearizable readers of a post share.

@@ -3,15 +3,30 @@
 use crate::cluster::member::LinkId;
 use crate::limits::{QUORUM_MESSAGE_BYTES, QUORUM_MESSAGE_ITEMS_MAX};
 use crate::message::Message;
-use crate::message::voter::{VoterReply, VoterRequest};
 use crate::quorum::Quorum;
 use crate::replication::Replication;
 
 /// What is to be sent over a link at the end of the turn.
 #[derive(Default)]
 pub(super) struct Outgoing {
-    pub(super) requests: Vec<VoterRequest>,
-    pub(super) replies: Vec<VoterReply>,
+    pub(super) requests: Items,
+    pub(super) replies: Items,
+}
+
+/// Encoded requests or replies, divided into messages. Each message has the number of its items, and their bytes.
+#[derive(Default)]
+pub(super) struct Items(Vec<(usize, Vec<u8>)>);
+
+impl Items {
+    /// The bytes to which the next item is appended. A message ends at [`QUORUM_MESSAGE_ITEMS_MAX`] items, or with the item
+    /// that reaches [`QUORUM_MESSAGE_BYTES`].
+    pub(super) fn next_item(&mut self) -> &mut Vec<u8> {
+        let open = self.0.pop_if(|(items, bytes)| {
+            *items < QUORUM_MESSAGE_ITEMS_MAX && bytes.len() < QUORUM_MESSAGE_BYTES
+        });
+        let (items, bytes) = open.unwrap_or_default();
+        &mut self.0.push_mut((items + 1, bytes)).1
+    }
 }
 
 impl Quorum {
@@ -32,7 +47,7 @@ impl Quorum {
                     .close(link, format!("{} in the wrong direction", message.name()));
             }
             Message::VoterRequests { requests, .. } if is_accepted && voters.is_active() => {
-                requests.into_iter().for_each(|it| self.execute(Some(link), it, replication));
+                requests.iter().for_each(|it| self.execute(Some(link), it, replication));
             }
             Message::VoterReplies { replies, .. } if is_accepted => {
                 let Some(voter) = voters.voter_on(link) else { return };
@@ -60,31 +75,17 @@ impl Quorum {
             return;
         };
         for (link, Outgoing { requests, replies }) in std::mem::take(&mut self.outgoing) {
-            let requests = split(requests, VoterRequest::put).into_iter();
-            let requests =
-                requests.map(|requests| Message::VoterRequests { voters_hash, requests });
-            let replies = split(replies, VoterReply::put).into_iter();
-            let replies = replies.map(|replies| Message::VoterReplies { voters_hash, replies });
-            for bytes in requests.chain(replies).map(|message| message.encode()) {
-                self.metrics.bytes_sent += bytes.len() as u64;
-                replication.runtime.send_bytes(link, bytes);
+            // The items follow the bytes of a message without items.
+            for (empty, items) in [
+                (Message::VoterRequests { voters_hash, requests: Vec::new() }, requests),
+                (Message::VoterReplies { voters_hash, replies: Vec::new() }, replies),
+            ] {
+                for (_, items) in items.0 {
+                    let bytes = [empty.encode(), items].concat();
+                    self.metrics.bytes_sent += bytes.len() as u64;
+                    replication.runtime.send_bytes(link, bytes);
+                }
             }
         }
     }
-}
-
-/// Splits what is to be sent into messages of [`QUORUM_MESSAGE_BYTES`] or one item more, and of at most
-/// [`QUORUM_MESSAGE_ITEMS_MAX`] items.
-fn split<T>(items: Vec<T>, put: impl Fn(&T, &mut Vec<u8>)) -> Vec<Vec<T>> {
-    let (mut messages, mut message, mut bytes) = (Vec::new(), Vec::new(), Vec::new());
-    for item in items {
-        put(&item, &mut bytes);
-        message.push(item);
-        if bytes.len() >= QUORUM_MESSAGE_BYTES || message.len() >= QUORUM_MESSAGE_ITEMS_MAX {
-            bytes.clear();
-            messages.push(std::mem::take(&mut message));
-        }
-    }
-    messages.extend((!message.is_empty()).then_some(message));
-    messages
 }

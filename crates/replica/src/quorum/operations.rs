@@ -7,7 +7,7 @@ use likewise_state::length::CausalLength;
 
 use crate::limits::{OPERATIONS_CHECK_INTERVAL, OPERATIONS_MAX, WRITE_PAUSE};
 use crate::quorum::Quorum;
-use crate::quorum::read::{QuorumRead, ReadId};
+use crate::quorum::read::ReadId;
 use crate::quorum::status::{QuorumMetrics, reply_statuses};
 use crate::quorum::write::Target;
 use crate::replication::Replication;
@@ -65,7 +65,7 @@ impl Quorum {
             writes,
             group_length: None,
         };
-        self.operations.insert(request, pending);
+        self.operations.insert(request, Box::new(pending));
         let voters = &replication.peers.voters;
         let error = match (read, replication.health.copy_status.shortage()) {
             _ if voters.list().is_none() => RequestError::NoVoters,
@@ -86,7 +86,7 @@ impl Quorum {
         replication: &mut Replication,
     ) {
         let Some(pending) = self.operations.remove(&request) else { return };
-        let PendingOperation { step, rounds, is_reader, group_length, .. } = pending;
+        let PendingOperation { step, rounds, is_reader, group_length, .. } = *pending;
         let QuorumMetrics { reads, writes, .. } = &mut self.metrics;
         *if matches!(step, Some(Step::Write(_))) { writes } else { reads } +=
             u64::from(result.is_ok());
@@ -114,7 +114,7 @@ impl Quorum {
         }
         self.advance_reads(replication);
         let deadlines = self.operations.values().map(|pending| pending.deadline);
-        let first_due = deadlines.chain(self.reads.values().map(QuorumRead::due)).min();
+        let first_due = deadlines.chain(self.reads.values().map(|read| read.due())).min();
         self.next_check = first_due.unwrap_or(Duration::MAX).max(now + OPERATIONS_CHECK_INTERVAL);
     }
 

@@ -13,6 +13,7 @@
 //! voters may have sent their reports before the reader came, so the open round could miss a write that the reader must see.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_state::delta::Delta;
@@ -57,7 +58,7 @@ pub(super) struct QuorumRead {
     joining: Vec<WaitingRead>,
     round: u32,
     /// The request of the present round. None between two rounds.
-    request: Option<(RoundId, VoterRequest)>,
+    request: Option<(RoundId, Arc<VoterRequest>)>,
     /// The users whose lengths the round asks for. A report has their lengths in the same order.
     users: Vec<String>,
     /// The voters that the request went to.
@@ -130,7 +131,7 @@ impl Quorum {
             next_round_at: None,
             retry_at: Duration::ZERO,
         };
-        self.reads.insert(id, read);
+        self.reads.insert(id, Box::new(read));
         self.begin_round(id, replication);
     }
 
@@ -157,7 +158,7 @@ impl Quorum {
             0 => Delta::default(),
             _ => replication.newest_entries(&post, entries_in(round)),
         };
-        let request = VoterRequest::Read {
+        let request = Arc::new(VoterRequest::Read {
             id: round_id,
             digest: replication.state.post(post.id(), post.kind()).digest,
             pauses_writes: round > 0,
@@ -165,7 +166,7 @@ impl Quorum {
             users: read.users.clone(),
             entries,
             post: post.clone(),
-        };
+        });
         if let Some((last, _)) = read.request.replace((round_id, request.clone())) {
             self.rounds.remove(&last);
         }
@@ -178,7 +179,7 @@ impl Quorum {
         }
         let asked = self.send_to_voters(&request, &BTreeSet::new(), replication);
         // This node's own reply may have ended the round already.
-        let is_open = |read: &&mut QuorumRead| {
+        let is_open = |read: &&mut Box<QuorumRead>| {
             read.request.as_ref().is_some_and(|(open, _)| *open == round_id)
         };
         if let Some(read) = self.reads.get_mut(&id).filter(is_open) {
@@ -198,11 +199,11 @@ impl Quorum {
         let voters = reachable(&replication.peers).filter(|(voter, _)| !replied.contains(voter));
         let voters = BTreeMap::from_iter(voters);
         for &link in voters.values().flatten() {
-            self.outgoing.entry(link).or_default().requests.push(request.clone());
+            request.put(self.outgoing.entry(link).or_default().requests.next_item());
         }
         // This node goes last, because its reply may end the round.
         if voters.values().any(Option::is_none) {
-            self.execute(None, request.clone(), replication);
+            self.execute(None, request, replication);
         }
         voters.into_keys().collect()
     }
@@ -431,7 +432,7 @@ impl Quorum {
             if let Some((_, request)) = &read.request
                 && !read.reports.contains_key(&voter)
             {
-                self.outgoing.entry(link).or_default().requests.push(request.clone());
+                request.put(self.outgoing.entry(link).or_default().requests.next_item());
                 self.metrics.retries += 1;
                 read.asked.insert(voter);
             }

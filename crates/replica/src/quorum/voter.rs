@@ -19,7 +19,7 @@ impl Quorum {
     pub(super) fn execute(
         &mut self,
         from: Option<LinkId>,
-        request: VoterRequest,
+        request: &VoterRequest,
         replication: &mut Replication,
     ) {
         // With shards, another shard may have taken the post over.
@@ -27,15 +27,15 @@ impl Quorum {
             return;
         }
         match request {
-            VoterRequest::Merge { id, entries } => self.merge(from, id, &entries, replication),
+            VoterRequest::Merge { id, entries } => self.merge(from, *id, entries, replication),
             VoterRequest::Read { id, post, digest, pauses_writes, entries_max, users, entries } => {
                 if !replication.takes_entries() && !entries.is_empty() {
                     return;
                 }
                 // The coordinator's entries are merged before the report, so that voters which differed report the same state.
-                replication.merge(&entries);
-                if pauses_writes {
-                    replication.pause_writes(&post);
+                replication.merge(entries);
+                if *pauses_writes {
+                    replication.pause_writes(post);
                 }
                 let state = &replication.state;
                 state.search_ahead(post.id(), post.kind());
@@ -44,12 +44,12 @@ impl Quorum {
                 let mut entries = Delta::default();
                 // The coordinator has another state of the post. It gets the newest entries, in which voters usually differ,
                 // and the floors and choices that decide the lengths of the users in the request.
-                if from.is_some() && summary.digest != digest {
-                    if entries_max > 0 {
+                if from.is_some() && summary.digest != *digest {
+                    if *entries_max > 0 {
                         entries =
-                            replication.newest_entries(&post, entries_max.min(ROUND_ENTRIES_MAX));
+                            replication.newest_entries(post, ROUND_ENTRIES_MAX.min(*entries_max));
                     }
-                    for user in &users {
+                    for user in users {
                         entries.append(&mut state.floor_entries(post.like(user)));
                         entries.append(&mut state.rival_entry(post.like(user)));
                     }
@@ -59,10 +59,10 @@ impl Quorum {
                 // crash of this voter takes back.
                 let batch = replication.batch_of(state.slot(post.id()));
                 let (digest, likes, entries) = (summary.digest, summary.likes, Box::new(entries));
-                let reply = VoterReply::State { id, digest, likes, lengths, entries };
+                let reply = VoterReply::State { id: *id, digest, likes, lengths, entries };
                 self.reply_when_durable(batch, from, reply, replication);
             }
-            VoterRequest::ResumeWrites { post } => replication.resume_writes(&post),
+            VoterRequest::ResumeWrites { post } => replication.resume_writes(post),
         }
     }
 
@@ -123,7 +123,7 @@ impl Quorum {
         let Some(local) = voters.local().filter(|_| voters.is_active()) else { return };
         debug_assert!(!voters.is_unsettled(), "a voter replies only under its latest identity");
         match to {
-            Some(link) => self.outgoing.entry(link).or_default().replies.push(reply),
+            Some(link) => reply.put(self.outgoing.entry(link).or_default().replies.next_item()),
             None => self.reported((local.number, local.identity), reply, replication),
         }
     }

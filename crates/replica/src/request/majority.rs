@@ -1,5 +1,6 @@
 //! What a client may ask of the voters, and what it is told.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_state::digest::Digest;
@@ -27,18 +28,18 @@ pub enum Level {
     Linearizable,
 }
 
-/// A post and a kind of like, as owned strings.
+/// A post and a kind of like, as strings that are cheap to clone.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PostKey {
-    post: String,
-    kind: String,
+    post: Arc<str>,
+    kind: Arc<str>,
 }
 
 impl PostKey {
     /// The key of this post and kind.
     #[must_use]
     pub fn new(post: PostId<'_>, kind: Kind<'_>) -> Self {
-        Self { post: post.as_str().to_owned(), kind: kind.as_str().to_owned() }
+        Self { post: post.as_str().into(), kind: kind.as_str().into() }
     }
 
     /// The post.
