@@ -148,13 +148,15 @@ pub enum StartError {
     /// The list of voters lacks a majority of an earlier list.
     #[error(
         "voters is \"{voters}\", which drops most of the earlier voters \"{earlier}\", so acknowledged writes could be \
-         lost; go back to the earlier list, and change one name at a time: see docs/operating/voters.md"
+         lost; start this node with --voters {last} again, and then change one name at a time: see docs/operating/voters.md"
     )]
     DroppedVoters {
         /// The list of the settings.
         voters: Voters,
-        /// The list in the data folder.
+        /// A list that binds the data folder.
         earlier: Voters,
+        /// The list of the last run.
+        last: Voters,
     },
     /// A node with its own secret for anonymous visitors is to join a cluster, whose other nodes would lack that secret.
     #[error(

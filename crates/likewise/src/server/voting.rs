@@ -46,7 +46,11 @@ pub(super) fn settle(
     let noted = found.clone().filter(|_| !joining::is_marked(&folder));
     let noted = noted.or_else(|| alone().map(NotedLists::of_single_node));
     let noted = NotedLists::for_start(noted, persisted.as_ref(), &voters, &name).map_err(
-        |DroppedMajority(earlier)| StartError::DroppedVoters { voters: voters.clone(), earlier },
+        |DroppedMajority { earlier, last }| StartError::DroppedVoters {
+            voters: voters.clone(),
+            earlier,
+            last,
+        },
     )?;
     // A node must start on a full disk, if its list has not changed.
     if found.as_ref().is_none_or(|found| found.last != voters) {

@@ -64,6 +64,11 @@ impl VoterIdentities {
         Changed(changed)
     }
 
+    /// Whether each voter has an identity, which shows that each voter has started with this list.
+    pub(crate) fn has_all(&self) -> bool {
+        self.0.iter().all(|identity| identity.generation > 0)
+    }
+
     /// The same without the identity of this voter.
     pub(crate) fn without(mut self, voter: usize) -> Self {
         self.0[voter] = VoterIdentity::NONE;

@@ -5,7 +5,11 @@
 //! lists bind a folder:
 //!
 //! - the list under which the node was last an active voter;
-//! - each later list under which the node has given a copy. The voter that took the copy may have become active.
+//! - each later list under which the node may have given a copy. The voter that took the copy may have become active.
+//!
+//! A voter gives no copy, and saves no identities, until it has heard of all voters of its list. The first active voter of a list
+//! needs a copy from each other voter. So a list with a voter that never starts has no active voter, binds no folder, and leaves the
+//! saved identities of the earlier list in place. A voter that goes back to the earlier list resumes, as if it had been down.
 //!
 //! A node that becomes a voter is also bound by its last list. Otherwise three further nodes could elect themselves.
 
@@ -23,9 +27,14 @@ pub struct NotedLists {
     pub binding: Vec<Voters>,
 }
 
-/// A list of voters drops a majority of this earlier list.
+/// Why a node refuses a list of voters.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DroppedMajority(pub Voters);
+pub struct DroppedMajority {
+    /// The earlier list of which a majority is missing.
+    pub earlier: Voters,
+    /// The list of the node's last run, which the node always accepts.
+    pub last: Voters,
+}
 
 impl NotedLists {
     /// The notes of a node that has taken likes by itself, which makes it its own sole voter.
@@ -46,11 +55,12 @@ impl NotedLists {
         name: &str,
     ) -> Result<Self, DroppedMajority> {
         let is_voter = voters.number(name).is_some();
+        let last = noted.as_ref().map_or(voters, |noted| &noted.last).clone();
         let binding = noted.map(|noted| noted.after_run(identities, name, is_voter));
         let mut binding = binding.unwrap_or_default();
         let dropped = binding.iter().find(|earlier| voters.drops_majority_of(earlier));
         if let Some(earlier) = dropped.filter(|_| !mistake!("a list may drop a majority")) {
-            return Err(DroppedMajority(earlier.clone()));
+            return Err(DroppedMajority { earlier: earlier.clone(), last });
         }
         // A node that is no voter confirms nothing, and gives no copy.
         if !is_voter {

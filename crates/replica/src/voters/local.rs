@@ -78,7 +78,7 @@ pub(crate) struct LocalVoter {
     restarts: u64,
     pub(crate) identity: VoterIdentity,
     pub(crate) status: VoterStatus,
-    /// The identities that are on the disk. Only these are told to others.
+    /// The identities that have gone through [`Self::save`]. Only these are told to others.
     pub(super) durable: VoterIdentities,
     /// Whether the disk says that this node's data holds everything that the voter has ever confirmed.
     is_complete: bool,
@@ -153,6 +153,9 @@ impl LocalVoter {
     }
 
     /// The bytes that are to be saved with this batch.
+    ///
+    /// Until this node has heard of all voters, it gives no copy and confirms nothing, so no other node relies on it. It then
+    /// saves nothing, and its disk keeps the identities of its earlier list. So the operator can [go back](super::lists).
     pub(super) fn save(
         &mut self,
         voters_hash: u64,
@@ -166,7 +169,8 @@ impl LocalVoter {
         let saving = PersistedIdentities { voters_hash, is_complete, identities: known.clone() };
         let bytes = saving.encode();
         self.saving.push_back((batch, saving));
-        Some(bytes)
+        let has_met_all = known.has_all() || mistake!("a list binds before its voters have met");
+        has_met_all.then_some(bytes)
     }
 
     /// A batch is on the disk. Whether there is anything new to tell others.

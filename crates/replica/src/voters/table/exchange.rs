@@ -10,6 +10,7 @@
 use std::time::Duration;
 
 use likewise_state::lattice::{Changed, Lattice};
+use likewise_state::mistake;
 
 use super::{LinkedNode, Told, VoterTable};
 use crate::cluster::identities::VoterIdentity;
@@ -102,23 +103,29 @@ impl VoterTable {
             .then_some((number, identity, told))
     }
 
-    /// Whether this node asks the voter on a link for a copy now. That voter must have told that it knows of this node's identity.
-    /// An active voter is asked only if repair `has_brought` most of its likes, so that few slots differ.
+    /// Whether this node asks the voter on a link for a copy now. That voter must have told that it knows of this node's identity,
+    /// and of all other voters. An active voter is asked only if repair `has_brought` most of its likes, so that few slots differ.
     pub(crate) fn asks_for_copy(&mut self, link: LinkId, has_brought: bool, now: Duration) -> bool {
         let Some((number, identity, told)) = self.latest_on(link) else { return false };
         let knows_me = self.local().is_some_and(|me| told.identities.of(me.number) == me.identity);
+        let knows_all =
+            told.identities.has_all() || mistake!("a voter gives a copy before all have met");
         let is_active = told.is_active;
-        let me = self.local.as_mut().filter(|_| knows_me && (has_brought || !is_active));
+        let me =
+            self.local.as_mut().filter(|_| knows_me && knows_all && (has_brought || !is_active));
         me.is_some_and(|me| me.asks_for_copy(number, identity, is_active, now))
     }
 
     /// Whether this node may give a copy to the voter on a link. That is safe only if this node has already told all nodes of
-    /// the asker's identity in this generation: see [`local`](crate::voters::local).
+    /// the asker's identity in this generation: see [`local`](crate::voters::local). And the list must
+    /// [bind](crate::voters::lists) this node.
     pub(crate) fn may_give_copy(&self, link: LinkId, generation: u64) -> bool {
         let peer = &self.linked[&link].peer;
         self.local().zip(self.number_of(peer)).is_some_and(|(local, number)| {
             let identity = local.durable.of(number);
-            (identity.node, identity.generation) == (peer.node, generation)
+            let is_bound =
+                local.durable.has_all() || mistake!("a voter gives a copy before all have met");
+            (identity.node, identity.generation) == (peer.node, generation) && is_bound
         })
     }
 
