@@ -326,6 +326,10 @@ pub const RESUME_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time until a voter claims a new identity again, if other nodes have taken it three times in a row.
 pub const CLAIM_INTERVAL: Duration = Duration::from_secs(5);
 
+/// How long a voter must have had no link to the node that has taken its name, before the voter claims the name again. A link
+/// that has only broken for a moment is back sooner.
+pub const SUCCESSOR_TIMEOUT: Duration = Duration::from_secs(5);
+
 // Shards.
 
 /// Shards of a cluster. With three nodes each, more would have more nodes than a node has peers.

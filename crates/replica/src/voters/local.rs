@@ -37,7 +37,7 @@ use likewise_state::mistake;
 
 use crate::cluster::identities::{PersistedIdentities, VoterIdentities, VoterIdentity};
 use crate::cluster::member::NodeId;
-use crate::limits::{CLAIM_INTERVAL, COPY_RETRY_INTERVAL, RESUME_TIMEOUT};
+use crate::limits::{CLAIM_INTERVAL, COPY_RETRY_INTERVAL, RESUME_TIMEOUT, SUCCESSOR_TIMEOUT};
 use crate::output::BatchId;
 
 /// How many new identities a node claims in a row if another node outbids each of them, as happens when two nodes have the
@@ -70,6 +70,17 @@ impl VoterStatus {
     }
 }
 
+/// What the next step of a voter depends on, besides the identities.
+#[derive(Clone, Copy)]
+pub(super) struct Circumstances {
+    /// Whether no other node knows of earlier likes in this shard.
+    pub(super) may_found: bool,
+    /// Whether this node has a link to the node with the latest identity of this voter.
+    pub(super) is_successor_linked: bool,
+    /// How many of the other voters are active and linked.
+    pub(super) active_others: usize,
+}
+
 /// This node as a voter.
 pub(crate) struct LocalVoter {
     /// Its number on the list of voters.
@@ -92,8 +103,8 @@ pub(crate) struct LocalVoter {
     requested: BTreeMap<usize, (VoterIdentity, Duration)>,
     claims: u32,
     claims_since: Duration,
-    /// Whether another node has taken over as this voter while this one was active.
-    is_replaced: bool,
+    /// Until when this node leaves its name to a node that has taken over while this one was active.
+    yields_until: Option<Duration>,
     /// Whether the node has heard of a later identity of this voter, and has not been active since.
     pub(crate) has_lost_data: bool,
 }
@@ -126,7 +137,7 @@ impl LocalVoter {
             requested: BTreeMap::new(),
             claims: 0,
             claims_since: Duration::ZERO,
-            is_replaced: false,
+            yields_until: None,
             has_lost_data: false,
         };
         if resumes {
@@ -249,12 +260,12 @@ impl LocalVoter {
     pub(super) fn advance(
         &mut self,
         known: &mut VoterIdentities,
-        may_found: bool,
+        circumstances: Circumstances,
         now: Duration,
     ) -> bool {
-        let before = (self.status, self.identity);
+        let (before, may_found) = ((self.status, self.identity), circumstances.may_found);
         if known.of(self.number) != self.identity {
-            self.displaced(known, now);
+            self.displaced(known, circumstances, now);
             return before != (self.status, self.identity);
         }
         if !self.is_identity_durable() {
@@ -304,16 +315,22 @@ impl LocalVoter {
     /// A later identity of this voter is known: another node has taken over, or this one runs on an older copy of the
     /// data.
     ///
-    /// A node that was not active yet claims a new identity. One that was active until another node took over leaves
-    /// the name to that one until it is restarted. The successor may have replied since, and to displace it would be
-    /// to lose the data of one more voter.
-    fn displaced(&mut self, known: &mut VoterIdentities, now: Duration) {
-        let was_active = self.status == VoterStatus::Active;
-        self.is_replaced |= was_active && known.of(self.number).node != self.node;
+    /// A node that was not active yet claims a new identity. One that was active until another node took over leaves the name
+    /// to that successor, which may have confirmed writes since. To displace the successor is to lose the data of one more voter.
+    /// So this node claims the name only when the successor has gone, and enough active voters are there to copy from.
+    fn displaced(&mut self, known: &mut VoterIdentities, around: Circumstances, now: Duration) {
+        let has_successor = known.of(self.number).node != self.node;
+        let is_newly_replaced = has_successor && self.status == VoterStatus::Active;
+        if is_newly_replaced || self.yields_until.is_some() && around.is_successor_linked {
+            self.yields_until = Some(now + SUCCESSOR_TIMEOUT);
+        }
         self.status = VoterStatus::Syncing;
         self.has_lost_data = true;
+        let has_sources = around.active_others >= known.majority().min(known.len() - 1)
+            && !mistake!("a replaced voter never claims its name again");
+        self.yields_until.take_if(|until| *until <= now && has_sources);
         let may_claim_again = now >= self.claims_since + CLAIM_INTERVAL;
-        if !self.is_replaced && (self.claims < CLAIMS_IN_A_ROW || may_claim_again) {
+        if self.yields_until.is_none() && (self.claims < CLAIMS_IN_A_ROW || may_claim_again) {
             self.claim(known, now);
         }
     }
@@ -327,6 +344,6 @@ impl LocalVoter {
         let requested = self.requested.iter().filter(|(from, _)| !is_done(from));
         let retries = requested.map(|(_, &(_, at))| at + COPY_RETRY_INTERVAL);
         // What was due before could not be done: something else has to happen first.
-        retries.chain(claim).chain(trust).filter(|&at| at > now).min()
+        retries.chain(claim).chain(trust).chain(self.yields_until).filter(|&at| at > now).min()
     }
 }

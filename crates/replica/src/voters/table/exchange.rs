@@ -18,6 +18,7 @@ use crate::cluster::member::LinkId;
 use crate::message::Message;
 use crate::output::BatchId;
 use crate::request::majority::ReplyStatus;
+use crate::voters::local::Circumstances;
 
 impl VoterTable {
     /// The peer on a link has told the identities that it knows. Returns the reply, if the peer needs one.
@@ -69,7 +70,14 @@ impl VoterTable {
     /// knows of earlier likes in this shard.
     pub(crate) fn advance(&mut self, may_found: bool, now: Duration) -> bool {
         let Some(local) = &mut self.local else { return false };
-        let has_changed = local.advance(&mut self.electorates[0].known, may_found, now);
+        let own = &mut self.electorates[0];
+        let successor = own.known.of(local.number).node;
+        let circumstances = Circumstances {
+            may_found,
+            is_successor_linked: self.linked.values().any(|it| it.peer.node == successor),
+            active_others: own.count(|voter| voter.number != local.number),
+        };
+        let has_changed = local.advance(&mut own.known, circumstances, now);
         if has_changed {
             self.confirms_more |= self.is_active();
             self.recount();
