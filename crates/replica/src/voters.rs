@@ -34,6 +34,8 @@ pub struct VotersConfig {
     pub name: String,
     /// How often this node has been started with its present data.
     pub restarts: u64,
+    /// A random number, which tells this start from one on a copy of the data.
+    pub start_tag: u32,
     /// The voter identities that it has saved, as [`Output::Persist`](crate::output::Output::Persist) gave them;
     /// `None` if there are none.
     pub persisted: Option<PersistedIdentities>,
@@ -43,6 +45,6 @@ impl VotersConfig {
     /// The settings of a node that starts without data.
     #[must_use]
     pub const fn first(voters: Voters, name: String) -> Self {
-        Self { voters, name, restarts: 1, persisted: None }
+        Self { voters, name, restarts: 1, start_tag: 0, persisted: None }
     }
 }

@@ -150,13 +150,15 @@ impl VoterTracker {
             persisted.map_or(VoterIdentity::NONE, |persisted| persisted.identities.of(machine));
         let resumes = persisted.is_some_and(|persisted| persisted.is_complete) && last.node == node;
         let generation = if resumes { last.generation } else { last.generation + 1 };
+        // A start on the image has another tag than the start that has followed the image.
+        let restarts = VoterIdentity::start_number(restarts, 0);
         let identity = VoterIdentity { generation, node, restarts };
         let others = self.voters.iter().enumerate().filter(|&(number, _)| number != machine);
         others.filter(|(_, other)| other.data != Data::Gone).all(|(_, other)| {
             other
                 .persisted
                 .as_ref()
-                .is_some_and(|persisted| persisted.identities.of(machine) > identity)
+                .is_some_and(|persisted| persisted.identities.of(machine) >= identity)
         })
     }
 }

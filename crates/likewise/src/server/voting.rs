@@ -56,7 +56,8 @@ pub(super) fn settle(
     if found.as_ref().is_none_or(|found| found.last != voters) {
         voters_file::write(&folder, &noted).map_err(failed)?;
     }
-    Ok(Some(VotersConfig { voters, name, restarts: recovery.incarnation, persisted }))
+    let start_tag = getrandom::u32().map_err(StartError::Random)?;
+    Ok(Some(VotersConfig { voters, name, restarts: recovery.incarnation, start_tag, persisted }))
 }
 
 fn identities(

@@ -4,12 +4,13 @@
 //! rely on what the voter has replied to earlier. A node that comes without the data, or with an older copy of it, is
 //! not the same voter. It claims the next generation of the identity, and replies only after it has caught up.
 //!
-//! Identities are a join-semilattice, like everything else here: the greatest one wins. So nodes can tell each other
+//! Identities are a join-semilattice, like everything else here: the [later one](VoterIdentity::join) wins. So nodes can tell each other
 //! what they know in any order, and as often as they want. A node that knows of a later identity ignores replies of
 //! the earlier one.
 
 use likewise_state::codec::{DecodeCause, DecodeError, Reader, put_varint};
 use likewise_state::lattice::{Changed, Lattice};
+use likewise_state::mistake;
 
 use crate::cluster::member::NodeId;
 use crate::limits::VOTERS_MAX;
@@ -21,13 +22,58 @@ pub struct VoterIdentity {
     pub generation: u64,
     /// The node.
     pub node: NodeId,
-    /// How often the node has been started with its present data.
+    /// The start of the node: see [`Self::start_number`].
     pub restarts: u64,
+}
+
+/// The lower bits of the number of a start, which tell two starts with the same count apart.
+const TAG_BITS: u32 = 32;
+
+/// The tag that stands for two different starts. No start has it.
+const TAG_OF_CONFLICT: u32 = u32::MAX;
+
+/// The largest count of starts that the number of a start has room for.
+const STARTS_MAX: u64 = (1 << (62 - TAG_BITS)) - 1;
+
+const fn tagged(count: u64, tag: u32) -> u64 {
+    count << TAG_BITS | tag as u64
 }
 
 impl VoterIdentity {
     /// The identity of a voter that no node has ever been.
     pub const NONE: Self = Self { generation: 0, node: NodeId(0), restarts: 0 };
+
+    /// The number of a start. `count` says how often the node has been started with its present data, and `tag` is random.
+    ///
+    /// An old copy of a data folder gives its next start the count that the original has used already. Only the tags differ.
+    #[must_use]
+    pub fn start_number(count: u64, tag: u32) -> u64 {
+        mistake!("two starts with one count are the same" => let tag = 0);
+        tagged(count.min(STARTS_MAX), tag.min(TAG_OF_CONFLICT - 1))
+    }
+
+    /// How often the node has been started. Release 0.10.0 tells and saves that count without a tag.
+    const fn starts(self) -> u64 {
+        match self.restarts >> TAG_BITS {
+            0 => self.restarts,
+            count => count,
+        }
+    }
+
+    /// The later one of two identities. If they are two starts of one node, and the greater one has no higher count, one of them
+    /// was on an old copy of the data. The result is then later than both, so that the node claims a new identity.
+    #[must_use]
+    pub fn join(self, other: Self) -> Self {
+        let (lesser, greater) = (self.min(other), self.max(other));
+        let is_same_data = (lesser.generation, lesser.node) == (greater.generation, greater.node);
+        if is_same_data && lesser != greater && lesser.starts() >= greater.starts() {
+            return Self {
+                restarts: tagged(lesser.starts().min(STARTS_MAX), TAG_OF_CONFLICT),
+                ..greater
+            };
+        }
+        greater
+    }
 }
 
 /// The identities of all voters, by their numbers on the list.
@@ -59,9 +105,9 @@ impl VoterIdentities {
 
     /// Raises the identity of a voter to `identity`, unless it is later already.
     pub fn raise(&mut self, voter: usize, identity: VoterIdentity) -> Changed {
-        let changed = identity > self.0[voter];
-        self.0[voter] = self.0[voter].max(identity);
-        Changed(changed)
+        let before = self.0[voter];
+        self.0[voter] = before.join(identity);
+        Changed(self.0[voter] != before)
     }
 
     /// Whether each voter has an identity, which shows that each voter has started with this list.
@@ -126,9 +172,8 @@ impl Lattice for VoterIdentities {
     /// Both must be of the same list of voters. That is why messages carry a hash of the list.
     fn merge(&mut self, other: &Self) -> Changed {
         let mut changed = false;
-        for (mine, &theirs) in self.0.iter_mut().zip(&other.0) {
-            changed |= theirs > *mine;
-            *mine = theirs.max(*mine);
+        for (voter, &theirs) in (0..self.len()).zip(&other.0) {
+            changed |= self.raise(voter, theirs) == Changed(true);
         }
         Changed(changed)
     }
@@ -183,10 +228,10 @@ mod tests {
     use super::*;
 
     fn any_identity() -> impl Strategy<Value = VoterIdentity> {
-        (0..4u64, 0..3u64, 0..4u64).prop_map(|(generation, node, restarts)| VoterIdentity {
-            generation,
-            node: NodeId(node),
-            restarts,
+        let tagged =
+            (1..4u64, 0..2u32).prop_map(|(count, tag)| VoterIdentity::start_number(count, tag));
+        (0..2u64, 0..2u64, prop_oneof![0..4u64, tagged]).prop_map(|(generation, node, restarts)| {
+            VoterIdentity { generation, node: NodeId(node), restarts }
         })
     }
 
@@ -205,6 +250,19 @@ mod tests {
             prop_assert!(PersistedIdentities::decode(&bytes[..bytes.len() - 1]).is_err());
             let longer = [bytes, vec![0]].concat();
             prop_assert_eq!(PersistedIdentities::decode(&longer).unwrap_err().cause, DecodeCause::TrailingBytes);
+        }
+    }
+
+    #[test]
+    fn a_start_on_an_old_copy_loses_whatever_its_tag_is() {
+        let of = |restarts| VoterIdentity { generation: 1, node: NodeId(9), restarts };
+        let start = |count, tag| of(VoterIdentity::start_number(count, tag));
+        // The second of these starts is one of release 0.10.0.
+        for known in [start(5, 7), of(5)] {
+            for copy in [start(4, 9), start(5, 0), start(5, 8), start(5, u32::MAX)] {
+                assert!(known.join(copy) > copy, "{known:?} and {copy:?}");
+                assert_eq!(known.join(copy).join(start(6, 0)), start(6, 0));
+            }
         }
     }
 

@@ -24,8 +24,8 @@
 //! **Without any active voter** to copy from, an empty voter would found its shard. It first
 //! [makes sure](crate::replication::health) that no other node knows of earlier likes.
 //!
-//! **An older copy** of the data is recognized by its restart count, if another voter has heard of a later restart. A
-//! copy made since the last restart can't be recognized by the data itself. That is why a resuming voter copies too:
+//! **An older copy** of the data is recognized by the number of its start, if another voter has heard of any later start. A
+//! copy made since the last start is recognized only if the node keeps a backup. That is why a resuming voter copies too:
 //! from a majority of the others or from all of them, active or not. If they don't come within
 //! [`RESUME_TIMEOUT`], it trusts its data, and needs only those that make a majority together with it. Otherwise two
 //! restarted voters of three could confirm nothing until the third came back.
@@ -121,12 +121,14 @@ impl LocalVoter {
         let last = known.of(number);
         // The node keeps its generation only if the saved identity is its own, its data was complete, and its count of
         // restarts has grown. In any other case the data may lack something that the voter has confirmed.
-        let resumes = last.node == node && is_complete && restarts > last.restarts;
+        let identity = VoterIdentity { restarts, ..last };
+        let has_grown = identity != last && last.join(identity) == identity;
+        let resumes = last.node == node && is_complete && has_grown;
         let mut voter = Self {
             number,
             node,
             restarts,
-            identity: VoterIdentity { restarts, ..last },
+            identity,
             status: VoterStatus::Resuming,
             has_unsaved: true,
             // The node tells no identities before its first save, which has the new count of restarts.

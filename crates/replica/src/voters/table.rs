@@ -15,7 +15,7 @@ use super::electorate::{Electorate, Voter};
 use super::local::LocalVoter;
 use super::{VoterStatus, VotersConfig};
 use crate::cluster::copies::{CopySettings, Storage, VoterCount, count_zones};
-use crate::cluster::identities::VoterIdentities;
+use crate::cluster::identities::{VoterIdentities, VoterIdentity};
 use crate::cluster::member::{LinkId, NodeId, Peer};
 use crate::cluster::shard::Shard;
 use crate::cluster::voters::Voters;
@@ -82,7 +82,8 @@ impl Told {
 impl VoterTable {
     /// The table of the node `me`, before its first link opens.
     pub(crate) fn new(me: NodeId, config: VotersConfig, copies: &CopySettings) -> Self {
-        let VotersConfig { voters, name, restarts, persisted } = config;
+        let VotersConfig { voters, name, restarts, start_tag, persisted } = config;
+        let restarts = VoterIdentity::start_number(restarts, start_tag);
         let (hash, count) = (voters.hash(), voters.names().len());
         // Under another list of voters the saved identities are those of other voters.
         let saved = persisted.filter(|it| it.voters_hash == hash && it.identities.len() == count);

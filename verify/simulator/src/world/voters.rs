@@ -13,6 +13,7 @@ use likewise_replica::voters::VotersConfig;
 use super::faults::FaultEnd;
 use super::quorum_calls::Step;
 use super::{Event, World};
+use crate::rng::Rng;
 use crate::schedule::Fault;
 
 /// How long a fault waits if the other voters would not recognize the image of the disk as old.
@@ -49,6 +50,7 @@ impl World {
         };
         Some(VotersConfig {
             restarts,
+            start_tag: Rng::new(self.now.as_nanos() as u64, "start").u64() as u32,
             persisted,
             ..VotersConfig::first(voters, format!("n{machine}"))
         })
