@@ -138,6 +138,7 @@ impl Keeper {
             runtime: RwLock::new(Some(Handle::current())),
             has_likes,
             has_lost_end,
+            has_old_disk: AtomicBool::new(false),
             trouble: Mutex::new(None),
             saved: Mutex::new(None),
             safe_cursor: Mutex::new(START.to_owned()),
@@ -215,8 +216,12 @@ impl Keeper {
         self.report.0.start.take_store()
     }
 
-    /// Notes where the changes of the node begin. Call this before the node has a link or a client.
+    /// Notes where the changes of the node begin, and tells the node if its disk is old. Call this before the node has a link
+    /// or a client.
     pub async fn mark_beginning(&mut self, node: &Node) {
+        if self.report.0.has_old_disk.load(Ordering::SeqCst) {
+            node.distrust_data();
+        }
         if self.report.0.start.progress.borrow().equals_backup {
             // Without this cursor, the node replays its likes.
             let page = node.read_own_page("now").await.ok();

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use likewise_archive::catalog::{self, Catalog};
 use likewise_archive::follow::End;
 use likewise_archive::target::Target;
-use likewise_changes::log::Log;
+use likewise_changes::log::{Log, TailError};
 use likewise_check::facts::BackupTrouble;
 
 use crate::decisions::{Claim, HistoryFacts, Holding, LockFacts, SiteFacts, is_claimed};
@@ -93,6 +93,7 @@ impl Owner {
         let Shared { settings, follower, start, .. } = &*shared;
         let target = shared.repeating_target(settings.step_time_max());
         let seen = self.read_lock(&target)?;
+        self.report_old_disk(&seen)?;
         let is_refused =
             seen.record.as_ref().is_some_and(|lock| self.note.is_refused(lock.history));
         if is_refused && self.shared.serves_own_likes() {
@@ -155,19 +156,32 @@ impl Owner {
         Ok(seen)
     }
 
+    /// What the journal says about the proof in the lock. `None` unless the lock has a proof of this node.
+    fn check_proof(&self, seen: &Sighting) -> Option<Result<(), TailError>> {
+        store::check_proof(seen.record.as_ref()?.proof?, self.id, self.journal.as_deref()?)
+    }
+
+    /// Tells the node once if its journal lacks records that the node itself has backed up. A merge of the backup does not make up
+    /// for that, because a voter may have confirmed writes after the last piece.
+    fn report_old_disk(&mut self, seen: &Sighting) -> Result<(), Trouble> {
+        let is_old = matches!(self.check_proof(seen), Some(Err(TailError::Diverged)));
+        let is_news = is_old && !self.shared.has_old_disk.swap(true, Ordering::SeqCst);
+        // A node that has not started yet hears of the old disk in `Keeper::mark_beginning`.
+        if is_news && !self.shared.start.is_waiting() {
+            self.wait_for_node()?.cluster.node().distrust_data();
+        }
+        Ok(())
+    }
+
     fn lock_facts(&self, seen: &Sighting) -> LockFacts {
         let Some(record) = &seen.record else { return LockFacts::default() };
-        let passes_proof = match (record.proof, self.journal.as_deref()) {
-            (Some(proof), Some(journal)) => store::passes(proof, self.id, journal),
-            _ => false,
-        };
         LockFacts {
             is_held: !record.is_released,
             is_own_process: record.process == self.claimant.process,
             is_own_folder: record.folder_identity.is_some()
                 && record.folder_identity == self.claimant.folder_identity,
             has_owned_history: self.owned == Some(record.history),
-            passes_proof,
+            passes_proof: matches!(self.check_proof(seen), Some(Ok(()))),
             may_have_gone_back: self.may_have_gone_back,
         }
     }

@@ -41,6 +41,8 @@ pub(crate) struct Shared {
     pub(crate) has_likes: bool,
     /// Whether the journal had lost its end at the start.
     pub(crate) has_lost_end: bool,
+    /// Whether the journal has lacked records that the node itself has backed up.
+    pub(crate) has_old_disk: AtomicBool,
     /// Why the thread writes nothing, if the cause will not go away by itself.
     pub(crate) trouble: Mutex<Option<BackupTrouble>>,
     /// The digest of the latest state that the target is known to have completely, while the node's disk takes no writes.

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use likewise_archive::writer::Proof;
-use likewise_changes::log::{Bookmark, Log, Size};
+use likewise_changes::log::{Bookmark, Log, Size, TailError};
 use likewise_journal::disk::file::FileDisk;
 use likewise_journal::error::JournalError;
 use likewise_journal::journal::Journal;
@@ -132,8 +132,12 @@ fn release_memory(state: &State) {
     memory::release();
 }
 
-/// Whether the journal of the node with this id has the records of a proof.
-pub(crate) fn passes(proof: Proof, node: u64, journal: &dyn Log) -> bool {
+/// Reads the journal of the node with this id where a proof points. `None` if the proof is that of another node.
+pub(crate) fn check_proof(
+    proof: Proof,
+    node: u64,
+    journal: &dyn Log,
+) -> Option<Result<(), TailError>> {
     let bookmark = Bookmark { run: proof.run, seen: proof.seen, ..Bookmark::default() };
-    proof.node == node && journal.read(bookmark, Size { changes: 0, bytes: 0 }).is_ok()
+    (proof.node == node).then(|| journal.read(bookmark, Size { changes: 0, bytes: 0 }).map(drop))
 }

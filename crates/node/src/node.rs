@@ -360,6 +360,11 @@ impl Node {
         self.0.cluster.lock().votes.clone()
     }
 
+    /// Tells the replica that the data folder is an old copy, with which a voter must confirm nothing.
+    pub fn distrust_data(&self) {
+        self.0.turns.events.send(Event::Input(Input::OldData));
+    }
+
     /// Tells the replica who the other members are: all of them, and those that count for its health.
     pub(crate) fn set_members(&self, members: &[Member], counted: CountedMembers) {
         *self.0.members.lock() = members.to_vec();

@@ -91,6 +91,8 @@ pub enum Input {
     Members(BTreeSet<NodeId>),
     /// The members that count for the health of this node, after each change.
     CountedMembers(CountedMembers),
+    /// The backup of the node has proven that the data folder is an old copy.
+    OldData,
     /// The memory of the node has reached another level.
     Memory(Memory),
     /// The journal can't write at present. It keeps what it was given, and tries again.

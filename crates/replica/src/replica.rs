@@ -221,6 +221,7 @@ impl Replica {
                 self.replication.health.set_counted_members(members, now)
             }
             Input::Members(members) => self.replication.peers.set_members(members),
+            Input::OldData => self.replication.distrust_data(),
             Input::Memory(memory) => {
                 self.replication.runtime.memory = memory;
                 self.replication.health.review_soon();

@@ -42,6 +42,13 @@ impl Replication {
         }
     }
 
+    /// The data of this node is an old copy. If the node is a voter, it confirms nothing until it has copied from the others.
+    pub(crate) fn distrust_data(&mut self) {
+        let now = self.now();
+        self.peers.change_voters(|voters| voters.distrust_data(now));
+        self.tell_identities_to_all();
+    }
+
     /// Brings this node closer to being an active voter, if it is a voter and not active yet.
     #[inline]
     pub(crate) fn advance_voter(&mut self) {

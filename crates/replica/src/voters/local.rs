@@ -105,7 +105,7 @@ pub(crate) struct LocalVoter {
     claims_since: Duration,
     /// Until when this node leaves its name to a node that has taken over while this one was active.
     yields_until: Option<Duration>,
-    /// Whether the node has heard of a later identity of this voter, and has not been active since.
+    /// Whether the node has learned that its data lacks what this voter has confirmed, and has not been active since.
     pub(crate) has_lost_data: bool,
 }
 
@@ -163,6 +163,15 @@ impl LocalVoter {
         self.copied.clear();
         self.requested.clear();
         self.has_unsaved = true;
+    }
+
+    /// Gives up the identity of the data, which may lack what the voter has confirmed. A displaced voter has done so already.
+    pub(super) fn distrust_data(&mut self, known: &mut VoterIdentities, now: Duration) {
+        mistake!("a voter trusts a disk that its backup has proven old" => return);
+        self.has_lost_data = true;
+        if known.of(self.number) == self.identity {
+            self.claim(known, now);
+        }
     }
 
     /// The bytes that are to be saved with this batch.

@@ -85,6 +85,14 @@ impl VoterTable {
         has_changed
     }
 
+    /// The data of this node is an old copy.
+    pub(crate) fn distrust_data(&mut self, now: Duration) {
+        if let Some(local) = &mut self.local {
+            local.distrust_data(&mut self.electorates[0].known, now);
+            self.recount();
+        }
+    }
+
     /// The voter identities that are to be saved with this batch.
     pub(crate) fn save(&mut self, batch: BatchId) -> Option<Vec<u8>> {
         let own = self.electorates.first()?;
