@@ -366,8 +366,11 @@ impl Membership {
     pub fn handle_introduction(&mut self, peer: &Peer, now: Duration) {
         self.now = now;
         let known = self.roster.find(peer.node);
-        let is_news = known
-            .is_some_and(|known| known.shard.is_none() || known.name.as_ref() != Some(&peer.name));
+        let is_news = known.is_some_and(|known| {
+            known.shard.is_none()
+                || known.name.as_ref() != Some(&peer.name)
+                || known.voters != peer.voters
+        });
         if let Some(member) = self.roster.find_mut(peer.node)
             && member.is_forgotten
             && member.state == MemberState::Down

@@ -79,6 +79,8 @@ pub struct CountedMembers {
     pub absent_shard_peer: Option<NodeId>,
     /// Whether a running member has had no link with this node, so that its shard and its list of voters are unknown.
     pub has_stranger: bool,
+    /// The list of voters that each member of this shard has shown last, however long the member has been gone.
+    pub lists: BTreeMap<NodeId, Voters>,
 }
 
 impl CountedMembers {

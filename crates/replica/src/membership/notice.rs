@@ -95,6 +95,7 @@ fn read_inherited(bytes: &mut &[u8]) -> Result<Remembered, GossipError> {
         name: Some(read_text(bytes)?),
         http: Some(read_text(bytes)?),
         shard: None,
+        voters: None,
         is_learner: false,
         has_disk: flags & 4 == 0,
         is_inherited_peer: flags & 2 != 0,

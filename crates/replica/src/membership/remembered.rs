@@ -13,6 +13,7 @@ use super::{Identity, Member, MemberState, Membership};
 use crate::cluster::copies::Storage;
 use crate::cluster::member::Peer;
 use crate::cluster::shard::Shard;
+use crate::cluster::voters::Voters;
 use crate::limits::{LOST_AFTER, MEMBERS_MAX};
 
 /// What a node keeps of a member for its next start.
@@ -26,6 +27,8 @@ pub struct Remembered {
     pub http: Option<String>,
     /// Its shard, if there has been a link.
     pub shard: Option<Shard>,
+    /// See [`Member::voters`].
+    pub voters: Option<Voters>,
     /// Whether it is a learner.
     pub is_learner: bool,
     /// See [`Member::has_disk`].
@@ -63,6 +66,7 @@ impl Membership {
             name: member.name.clone(),
             http: member.http.clone(),
             shard: member.shard.clone(),
+            voters: member.voters.clone(),
             is_learner: member.is_learner,
             has_disk: member.has_disk,
             is_inherited_peer: member.is_inherited_peer,
@@ -106,6 +110,7 @@ impl Membership {
                 name,
                 http,
                 shard: None,
+                voters: None,
                 is_learner: false,
                 has_disk: peer.copies.storage != Storage::Memory,
                 is_inherited_peer: false,
@@ -123,6 +128,7 @@ impl Membership {
             name: gone.name,
             http: gone.http,
             shard: gone.shard,
+            voters: gone.voters,
             is_learner: gone.is_learner,
             has_disk: gone.has_disk,
             is_long_gone: gone_for > LOST_AFTER,

@@ -13,6 +13,7 @@ use super::output::EventKind;
 use crate::cluster::copies::Storage;
 use crate::cluster::member::{CountedMembers, NodeId, Peer};
 use crate::cluster::shard::Shard;
+use crate::cluster::voters::Voters;
 use crate::limits::{LOST_AFTER, LOST_MAX};
 
 /// The state of a member, as this node sees it.
@@ -68,6 +69,8 @@ pub struct Member {
     pub http: Option<String>,
     /// Its shard, once there has been a link.
     pub shard: Option<Shard>,
+    /// Its list of voters at the last link, if it had one.
+    pub voters: Option<Voters>,
     /// Whether it is a [learner](crate::cluster::health::Standing), as far as this node has heard.
     pub is_learner: bool,
     /// Whether it keeps its likes on a disk. That is assumed until there has been a link.
@@ -99,6 +102,7 @@ impl Member {
             name: None,
             http: None,
             shard: None,
+            voters: None,
             is_learner: false,
             has_disk: true,
             is_long_gone: false,
@@ -186,6 +190,7 @@ impl Roster {
             member.name = Some(peer.name.clone());
             member.http = Some(peer.http.clone());
             member.shard = Some(peer.shard.clone());
+            member.voters.clone_from(&peer.voters);
             member.is_learner = peer.is_learner;
             member.has_disk = peer.copies.storage != Storage::Memory;
         }
@@ -293,7 +298,10 @@ impl Membership {
     #[must_use]
     pub fn counted_members(&self, own: &Shard) -> CountedMembers {
         let absent_shard_peer = self.absent_shard_peers().next().map(|peer| peer.identity.node);
-        let mut counted = CountedMembers { absent_shard_peer, ..CountedMembers::default() };
+        let of_shard = self.members().filter(|member| member.shard.as_ref() == Some(own));
+        let lists =
+            of_shard.filter_map(|it| Some((it.identity.node, it.voters.clone()?))).collect();
+        let mut counted = CountedMembers { absent_shard_peer, lists, ..CountedMembers::default() };
         for member in self.members().filter(|member| !member.is_long_gone) {
             let node = member.identity.node;
             counted.has_stranger |= member.state.is_active() && member.shard.is_none();

@@ -7,6 +7,7 @@
 //! ```
 
 use likewise_state::digest::Digest;
+use likewise_state::mistake;
 use likewise_state::slot::SLOTS;
 
 use super::Replication;
@@ -57,6 +58,11 @@ impl Replication {
         let Some(own) = voters.own().filter(|_| voters.may_give_copy(link, generation)) else {
             return;
         };
+        if self.health.objection(&self.peers).is_some()
+            && !mistake!("a voter that objects gives copies")
+        {
+            return;
+        }
         let (voters_hash, is_active) = (own.voters_hash, voters.is_active());
         let reply = Message::StateCopied { voters_hash, generation, is_active };
         let ours = self.digests_without_times();

@@ -12,6 +12,7 @@ use std::time::Duration;
 use likewise_journal::disk::replace::replace_file;
 use likewise_replica::cluster::member::NodeId;
 use likewise_replica::cluster::shard::Shard;
+use likewise_replica::cluster::voters::Voters;
 use likewise_replica::membership::{Identity, Remembered};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
@@ -25,7 +26,7 @@ pub const MEMBERS_NAME: &str = "members";
 const VERSION: u32 = 1;
 
 /// Bytes of the file that are read. A thousand members with the longest names have less.
-const BYTES_MAX: u64 = 4 << 20;
+const BYTES_MAX: u64 = 8 << 20;
 
 /// What a node keeps for its next start.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -57,6 +58,8 @@ struct Saved {
     name: Option<String>,
     http: Option<String>,
     shard: Option<Shard>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    voters: Vec<String>,
     #[serde(default)]
     is_learner: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -121,6 +124,7 @@ fn encode(Kept { members, is_learner, address }: Kept, now: u64) -> Vec<u8> {
         name: member.name,
         http: member.http,
         shard: member.shard,
+        voters: member.voters.map(|list| list.names().to_vec()).unwrap_or_default(),
         is_learner: member.is_learner,
         in_memory: !member.has_disk,
         is_inherited_peer: member.is_inherited_peer,
@@ -150,6 +154,7 @@ fn decode(bytes: &[u8], now: u64) -> io::Result<Kept> {
         name: saved.name,
         http: saved.http,
         shard: saved.shard,
+        voters: Voters::new(saved.voters).ok(),
         is_learner: saved.is_learner,
         has_disk: !saved.in_memory,
         is_inherited_peer: saved.is_inherited_peer,
@@ -172,6 +177,7 @@ mod tests {
         let address = "10.0.0.7:9293".parse().unwrap();
         Remembered {
             identity: Identity { node: NodeId(7), incarnation: 2, address },
+            voters: None,
             name: Some("third".to_owned()),
             http: Some("10.0.0.7:8080".to_owned()),
             shard: Some("a".into()),
@@ -196,7 +202,12 @@ mod tests {
 
     #[test]
     fn learners_stay_learners_through_a_restart() {
-        let members = vec![Remembered { is_learner: true, is_inherited_peer: true, ..third(None) }];
+        let members = vec![Remembered {
+            is_learner: true,
+            is_inherited_peer: true,
+            voters: Voters::new(["a".into(), "b".into()]).ok(),
+            ..third(None)
+        }];
         let learners = Kept { members, is_learner: true, address: None };
         assert_eq!(decode(&encode(learners.clone(), 0), 0).unwrap(), learners);
     }

@@ -50,13 +50,14 @@ impl Node {
             Wait::AnyPeer | Wait::Stranger => self.describe_search(),
             Wait::Voters => format!("this node waits for the voters{}", self.missing_voters()),
             Wait::OtherList(peer) => {
-                let peers = &self.cluster().peers;
-                let found = peers.iter().find(|status| status.peer.node == peer);
-                let list = found.and_then(|status| status.peer.voters.as_ref());
+                let name = self.name_of(peer);
+                let members = self.0.members.lock();
+                let found = members.iter().find(|member| member.identity.node == peer);
+                let list = found.and_then(|member| member.voters.as_ref());
                 format!(
-                    "{} has the voters {}, and the list of this node lacks most of them; give all nodes of a shard the same \
-                     --voters",
-                    self.name_of(peer),
+                    "{name} has the voters {}, and the list of this node lacks most of them; give all nodes of a shard the same \
+                     --voters, or give the nodes of a new shard their --shard; if {name} is gone for good, run `likewise forget \
+                     {name}` at this node",
                     list.map(ToString::to_string).unwrap_or_default()
                 )
             }

@@ -43,7 +43,7 @@ impl HealthMonitor {
                 .filter(|_| is_voter && voters.voters.is_empty() && has_met_all);
             let is_voter = |node: &&NodeId| self.contacts.by_node[node].voter.is_some();
             let copy = unfinished.iter().find(is_voter).map(|&node| self.wait_for_likes(node, now));
-            return Some(self.other_list(peers).or(copy).or(founding).unwrap_or(Wait::Voters));
+            return Some(self.objection(peers).or(copy).or(founding).unwrap_or(Wait::Voters));
         }
         self.end_first_catch_up(peers);
         self.stage.step_to(Stage::Copied);
@@ -71,15 +71,24 @@ impl HealthMonitor {
             .or_else(|| uncopied.map(Wait::Likes))
     }
 
-    /// A peer of this shard whose list has a majority that the list of this node lacks.
+    /// A member of this shard whose last known list has a majority that the list of this node lacks. The member need not be linked,
+    /// because its voters may confirm writes behind a break of the network. Only a fitting list or `forget` takes it out.
     fn other_list(&self, peers: &Peers) -> Option<Wait> {
         mistake!("an empty voter ignores the lists of its peers" => return None);
         let own = peers.voters.list()?;
-        let is_dropped = |link: &&Link| {
-            link.is_same_shard
-                && link.peer.voters.as_ref().is_some_and(|it| own.drops_majority_of(it))
-        };
-        peers.links.values().find(is_dropped).map(|link| Wait::OtherList(link.peer.node))
+        let linked = peers.links.values().filter(|link| link.is_same_shard);
+        let linked = linked.filter_map(|link| Some((&link.peer.node, link.peer.voters.as_ref()?)));
+        let members = self.contacts.members.lists.iter();
+        mistake!("a list is forgotten with its link" => let members = members.take(0));
+        let (&node, _) = linked.chain(members).find(|(_, list)| own.drops_majority_of(list))?;
+        Some(Wait::OtherList(node))
+    }
+
+    /// Why this empty node objects to the founding of its shard, while it finds no active voter. A voter that objects gives no
+    /// copy. So the other empty voters wait too, even if they have never seen the other list.
+    pub(crate) fn objection(&self, peers: &Peers) -> Option<Wait> {
+        let is_founding = peers.voters.own()?.voters.is_empty() && !self.is_bootstrapped();
+        self.other_list(peers).filter(|_| is_founding && peers.counts_voters())
     }
 
     /// Whether repair has brought this node nearly all likes of a peer.
