@@ -313,6 +313,7 @@ impl Replication {
             frame,
             sweep,
             copies,
+            self.next_copy_step(),
             self.forget_ids_at,
         ];
         timers.into_iter().flatten().min()

@@ -416,13 +416,8 @@ impl Outbox {
         self.backlog_len > 0 || !self.has_acknowledged(self.last_backlog_frame)
     }
 
-    /// The number of the last frame that was sent.
-    pub(crate) const fn last_frame(&self) -> u64 {
-        self.last_frame
-    }
-
     /// Whether the peer has acknowledged all frames up to this one.
-    pub(crate) fn has_acknowledged(&self, frame: u64) -> bool {
+    fn has_acknowledged(&self, frame: u64) -> bool {
         self.in_flight.front().is_none_or(|first| first.number > frame)
     }
 

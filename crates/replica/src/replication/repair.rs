@@ -25,8 +25,8 @@
 //! times. Each round mixes a new number, its *salt*, into the fingerprints and the hashes. So a later round finds that
 //! difference.
 //!
-//! This file is the initiator, and [`responder`] is the other side. Both make a [`sketch`] in [`steps`]. [`push`] is a round for slots
-//! that move. The initiator goes through these stages:
+//! This file is the initiator, and [`responder`] is the other side. Both make a [`sketch`] in [`steps`]. [`push`] is a round in one
+//! direction. The initiator goes through these stages:
 //!
 //! | stage           | waits for       | then                                                                  |
 //! |-----------------|-----------------|-----------------------------------------------------------------------|
@@ -83,7 +83,7 @@ pub(crate) struct Repair {
     user_hashes: UserHashes,
     /// When that cache is dropped.
     user_hashes_until: Option<Duration>,
-    /// The result of the last round for slots that move, until it is taken.
+    /// The result of the last push repair, until it is taken.
     finished_push: Option<PushRepair>,
     /// How the rounds have ended. [`Peers`] counts the traffic.
     metrics: RepairMetrics,
@@ -125,7 +125,7 @@ struct Round {
     last_message_at: Duration,
     /// When this node sent the request that was answered last.
     asked_at: Duration,
-    /// Set in a round for slots that move.
+    /// Set in a push repair.
     push_repair: Option<PushRepair>,
 }
 

@@ -2,28 +2,68 @@
 //! asks whom, and which copies are enough.
 //!
 //! ```text
-//! syncing voter ── CopyState {digests} ──> voter     sends each slot that differs as a whole
-//! syncing voter <── StateCopied ────────── voter     once all of it has been acknowledged
+//! copying voter ── CopyState {digests} ──> voter    finds the slots that differ
+//! copying voter <── a push repair ──────── voter    finds and sends the entries that the copying voter lacks
+//! copying voter <── StateCopied ────────── voter    once all of them have been acknowledged
 //! ```
+//!
+//! The [push repair](super::repair::push) begins after the request, and so after the giving voter has announced the identity
+//! of the copying one. An earlier round could miss a write that the giving voter has confirmed since.
+
+use std::time::Duration;
 
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
-use likewise_state::slot::SLOTS;
+use likewise_state::slot::{SLOTS, Slots};
+use likewise_state::state::entry_ref::EntryRef;
 
 use super::Replication;
+use super::outbox::Mark;
 use super::peers::view::View;
+use super::repair::push::{Purpose, PushRepair};
 use crate::cluster::member::{LinkId, NodeId};
+use crate::limits::CATCH_UP_INTERVAL;
 use crate::message::Message;
 
 /// A voter that copies the state of this node.
 pub(super) struct StateCopy {
     node: NodeId,
-    /// The link that the slots are sent on.
+    /// The link that the entries are sent on.
     sent_on: LinkId,
     /// The message `StateCopied`, which ends the copy.
     reply: Message,
-    /// The last frame of the copy, once all of it has been sent.
-    last_frame: Option<u64>,
+    /// The slots that differed at the request.
+    differing: Slots,
+    /// The gaps of the outbox at the request. `None` once the slots are sent as a whole, which no gap affects.
+    outbox_gaps: Option<u64>,
+    /// The entries that the voter lacks, and that are not in the outbox yet.
+    unsent: Vec<EntryRef>,
+    stage: Stage,
+}
+
+enum Stage {
+    /// These slots get a push repair, but not before this time.
+    Waiting(Slots, Duration),
+    /// The push repair of these slots is under way.
+    Pushing(Slots),
+    /// All missing entries are known.
+    Sending,
+    /// All missing entries are in the outbox before this mark.
+    Delivering(Mark),
+}
+
+impl StateCopy {
+    /// A push repair has ended. The voter may have refused some slots, because it was busy with another peer.
+    fn push_ended(&mut self, push: PushRepair, now: Duration) {
+        let Stage::Pushing(slots) = self.stage else { return };
+        let refused = slots - push.whole - push.sketched;
+        self.unsent.extend(push.missing);
+        mistake!("a copy sends no missing entries" => self.unsent.clear());
+        self.stage = match refused.is_empty() {
+            true => Stage::Sending,
+            false => Stage::Waiting(refused, now + CATCH_UP_INTERVAL),
+        };
+    }
 }
 
 impl Replication {
@@ -66,36 +106,80 @@ impl Replication {
         let (voters_hash, is_active) = (own.voters_hash, voters.is_active());
         let reply = Message::StateCopied { voters_hash, generation, is_active };
         let ours = self.digests_without_times();
-        let differing = (0..SLOTS).filter(|&slot| ours[slot] != theirs[slot]);
-        let slots = Vec::from_iter(differing.map(|slot| slot as u16));
-        if slots.is_empty() {
+        let differing: Slots = (0..SLOTS).filter(|&slot| ours[slot] != theirs[slot]).collect();
+        if differing.is_empty() {
             return self.runtime.send(link, &reply);
         }
         // Entries travel only on a link that this node has opened. Without one, the copying voter asks again later.
         let node = self.peers.links[&link].peer.node;
-        let Some(sent_on) = self.peers.receivers.get(&node).map(|it| it.link) else { return };
+        let Some(receiver) = self.peers.receivers.get(&node) else { return };
+        let (sent_on, outbox_gaps) = (receiver.link, Some(receiver.outbox_gaps));
         let is_under_way = |copy: &StateCopy| (&copy.reply, copy.sent_on) == (&reply, sent_on);
         if !self.voter_copies.get(&link).is_some_and(is_under_way) {
-            self.voter_copies.insert(link, StateCopy { node, sent_on, reply, last_frame: None });
-            self.peers.receivers.transfer_slots(node, &View::ALL, &slots, &self.runtime);
+            let (unsent, stage) = (Vec::new(), Stage::Waiting(differing, Duration::ZERO));
+            let copy = StateCopy { node, sent_on, reply, differing, outbox_gaps, unsent, stage };
+            self.voter_copies.insert(link, copy);
         }
     }
 
-    /// Tells copying voters that they have everything, once they have acknowledged it.
+    /// Takes the next step of each copy, and tells the copying voters that have acknowledged everything.
     #[inline]
     pub(crate) fn advance_copies(&mut self) {
-        self.voter_copies.retain(|&link, copy| {
+        if let Some(push) = self.repair.take_finished_push(Purpose::Copy)
+            && let Some(copy) = self
+                .voter_copies
+                .values_mut()
+                .find(|it| it.sent_on == push.link && matches!(it.stage, Stage::Pushing(_)))
+        {
+            copy.push_ended(push, self.runtime.now);
+        }
+        for (link, mut copy) in std::mem::take(&mut self.voter_copies) {
             // If the link has broken, what was on its way is lost, and the voter asks again.
-            let receiver =
-                self.peers.receivers.get(&copy.node).filter(|it| it.link == copy.sent_on);
-            let Some(outbox) = receiver.map(|receiver| &receiver.outbox) else { return false };
-            let is_done = !outbox.is_transferring()
-                && outbox
-                    .has_acknowledged(*copy.last_frame.get_or_insert_with(|| outbox.last_frame()));
-            if is_done {
-                self.runtime.send(link, &copy.reply);
+            if self.peers.receivers.get(&copy.node).is_none_or(|it| it.link != copy.sent_on) {
+                continue;
             }
-            !is_done
+            if self.advance_copy(&mut copy) {
+                self.runtime.send(link, &copy.reply);
+            } else {
+                self.voter_copies.insert(link, copy);
+            }
+        }
+    }
+
+    /// Takes the next step of one copy. Returns whether the voter has acknowledged everything.
+    fn advance_copy(&mut self, copy: &mut StateCopy) -> bool {
+        let (receivers, node) = (&mut self.peers.receivers, copy.node);
+        // An outbox that has overflowed may have dropped missing entries, and may overflow again.
+        if copy.outbox_gaps.take_if(|gaps| *gaps != receivers.by_node[&node].outbox_gaps).is_some()
+        {
+            let slots = Vec::from_iter(copy.differing.iter().map(|slot| slot as u16));
+            receivers.transfer_slots(node, &View::ALL, &slots, &self.runtime);
+            (copy.unsent, copy.stage) = (Vec::new(), Stage::Sending);
+        }
+        receivers.send_some(node, &mut copy.unsent, &self.runtime);
+        if matches!(copy.stage, Stage::Sending) && copy.unsent.is_empty() {
+            copy.stage = Stage::Delivering(receivers.flush_and_mark(node).expect("it has a link"));
+        }
+        match copy.stage {
+            Stage::Delivering(mark) => return receivers.has_delivered(node, mark),
+            Stage::Waiting(slots, until) if until <= self.runtime.now => {
+                let (to, number) = ((node, copy.sent_on), copy.sent_on.0);
+                let (repair, mut around) = self.repair();
+                if repair.begin_push_repair(Purpose::Copy, to, &slots, number, &mut around) {
+                    copy.stage = Stage::Pushing(slots);
+                }
+            }
+            Stage::Waiting(..) | Stage::Pushing(_) | Stage::Sending => {}
+        }
+        false
+    }
+
+    /// When [`Self::advance_copies`] has something to do, if nothing else happens before.
+    pub(super) fn next_copy_step(&self) -> Option<Duration> {
+        let waiting = self.voter_copies.values().filter_map(|copy| match copy.stage {
+            Stage::Waiting(_, until) if self.repair.can_push() => Some(until),
+            _ => None,
         });
+        waiting.chain(self.repair.has_finished_push(Purpose::Copy).then_some(Duration::ZERO)).min()
     }
 }

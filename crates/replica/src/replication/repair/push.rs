@@ -1,7 +1,6 @@
-//! Push repair: a round of repair in one direction, for slots that [move](crate::shards::moving). It finds what the peer
-//! lacks of these slots, and asks for nothing back.
+//! Push repair: a round of repair in one direction. It finds what the peer lacks of some slots, and asks for nothing back.
 //!
-//! A push repair skips the comparison, because the offer of the migration has already found the slots that differ.
+//! A push repair skips the comparison, because its caller has already found the slots that differ.
 
 use likewise_state::sketch::salted;
 use likewise_state::slot::Slots;
@@ -15,8 +14,18 @@ use crate::replication::peers::view::View;
 use crate::replication::repair::Surroundings;
 use crate::replication::runtime::Runtime;
 
+/// Who has begun a push repair, and takes its result.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// Slots [move](crate::shards::moving) to the peer.
+    Move,
+    /// The peer is a voter that [copies](crate::replication::voter_copies) the state of this node.
+    Copy,
+}
+
 /// The result of a push repair. The peer has refused the slots that are neither in `whole` nor in `sketched`.
 pub(crate) struct PushRepair {
+    pub(super) purpose: Purpose,
     pub(crate) link: LinkId,
     /// These slots are in the outbox as a whole.
     pub(crate) whole: Slots,
@@ -45,20 +54,31 @@ pub(super) fn sketch_step(is_push: bool, runtime: &Runtime) -> usize {
 }
 
 impl Repair {
+    /// Whether a push repair can begin now.
+    pub(crate) const fn can_push(&self) -> bool {
+        self.round.is_none() && self.finished_push.is_none()
+    }
+
     /// Begins a push repair, whose salt is derived from `number`. Returns false if another round is not over.
     pub(crate) fn begin_push_repair(
         &mut self,
+        purpose: Purpose,
         (node, link): (NodeId, LinkId),
         slots: &Slots,
         number: u64,
         around: &mut Surroundings<'_>,
     ) -> bool {
         let Surroundings { peers, runtime, .. } = around;
-        if self.round.is_some() || self.finished_push.is_some() {
+        if !self.can_push() {
             return false;
         }
-        let mut push =
-            PushRepair { link, whole: Slots::NONE, sketched: Slots::NONE, missing: Vec::new() };
+        let mut push = PushRepair {
+            purpose,
+            link,
+            whole: Slots::NONE,
+            sketched: Slots::NONE,
+            missing: Vec::new(),
+        };
         let numbers: Vec<u16> = slots.iter().map(|slot| slot as u16).collect();
         // A sketch takes memory for each entry, and sending whole slots does not.
         if !runtime.memory.has_reserve() {
@@ -76,8 +96,19 @@ impl Repair {
         true
     }
 
-    /// The result of the round, once it is over.
-    pub(crate) const fn take_finished_push(&mut self) -> Option<PushRepair> {
-        self.finished_push.take()
+    /// Whether a round for this purpose is over, and its result has not been taken.
+    pub(crate) fn has_finished_push(&self, purpose: Purpose) -> bool {
+        self.finished_push.as_ref().is_some_and(|push| push.purpose == purpose)
+    }
+
+    /// The result of the round for this purpose, once the round is over.
+    pub(crate) fn take_finished_push(&mut self, purpose: Purpose) -> Option<PushRepair> {
+        self.finished_push.take_if(|push| push.purpose == purpose)
+    }
+
+    /// Whether a voter waits for the present round of this node.
+    pub(super) fn is_pushing_copy(&self) -> bool {
+        let push = self.round.as_ref().and_then(|round| round.push_repair.as_ref());
+        push.is_some_and(|push| push.purpose == Purpose::Copy)
     }
 }

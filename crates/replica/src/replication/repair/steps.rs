@@ -1,6 +1,6 @@
 //! The work on sketches, which takes long. It advances by one step for each input of the replica.
 //!
-//! While users click, the work also [rests](crate::replication::pace), unless some node needs repair to become ready.
+//! While users click, the work also [rests](crate::replication::pace), unless some node needs repair to become ready, or an active voter.
 
 use std::time::Duration;
 
@@ -36,8 +36,10 @@ impl Repair {
             self.advance_response(around.peers, around.runtime);
         });
         let Surroundings { health, peers, .. } = around;
-        let is_urgent =
-            || peers.links.keys().any(|&link| health.is_repair_urgent(link, peers, now));
+        let is_for_copy = self.is_pushing_copy() || peers.voters.is_unsettled();
+        let is_urgent = || {
+            is_for_copy || peers.links.keys().any(|&link| health.is_repair_urgent(link, peers, now))
+        };
         if pace.has_clicks(now) && now < since + SKETCH_RESTING_TIME_MAX && !is_urgent() {
             self.steps.rest_until(rested_at);
         }

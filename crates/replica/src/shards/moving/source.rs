@@ -30,7 +30,7 @@ use crate::message::moving::MoveMessage;
 use crate::replication::Replication;
 use crate::replication::outbox::Mark;
 use crate::replication::peers::Peers;
-use crate::replication::repair::push::PushRepair;
+use crate::replication::repair::push::{Purpose, PushRepair};
 use crate::replication::runtime::Runtime;
 
 /// The slots that this node sends to one peer, and how far that has come.
@@ -257,7 +257,7 @@ impl Moving {
 
     /// Takes the next step of each migration. An idle migration goes on only if the node `is_polling` for work.
     pub(super) fn advance_migrations(&mut self, is_polling: bool, replication: &mut Replication) {
-        if let Some(push_repair) = replication.repair.take_finished_push()
+        if let Some(push_repair) = replication.repair.take_finished_push(Purpose::Move)
             && let Some(migration) = self.migration_on(push_repair.link)
             && matches!(migration.stage, Stage::Pushing)
         {
@@ -305,7 +305,9 @@ impl Moving {
             Stage::Differing(slots) => {
                 let to = (node, migration.link);
                 let (repair, mut around) = replication.repair();
-                repair.begin_push_repair(to, slots, number, &mut around).then_some(Stage::Pushing)
+                repair
+                    .begin_push_repair(Purpose::Move, to, slots, number, &mut around)
+                    .then_some(Stage::Pushing)
             }
             Stage::Delivering(mark, digests, for_good)
                 if peers.receivers.has_delivered(node, *mark)
