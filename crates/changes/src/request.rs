@@ -5,7 +5,7 @@
 //! | answers, and can continue | its changes |
 //! | answers, and can't | it begins a replay |
 //! | does not answer | the shard is unavailable, and the others go on |
-//! | has not answered for longer than the consumer's parameter `patience`, or was replaced | any ready node begins a replay |
+//! | has not answered for longer than the consumer's parameter `patience`, was replaced or forgotten, or has left for good | any ready node begins a replay |
 
 use std::time::Duration;
 

@@ -316,16 +316,17 @@ impl Membership {
                     shard_peers.into_iter().for_each(|shard_peer| self.add_shard_peer(shard_peer));
                 }
             }
-            Notice::Leaving(identity) if identity.node != self.me().node => {
+            Notice::Leaving { identity, is_for_good } if identity.node != self.me().node => {
                 if let Some(known) = self.roster.find_mut(identity.node) {
                     known.hear_goodbye(identity.incarnation);
+                    known.leaving_for_good = is_for_good.then_some(identity.incarnation);
                 }
                 // This node does not pass the news on. Gossip can only say "down", and could reach another peer before the
                 // goodbye does. The leaving member itself starts the gossip, a moment after its goodbye.
                 let gone = foca::Member::down(identity);
                 let _ = self.foca.apply_many([gone].into_iter(), false, &mut self.runtime);
             }
-            Notice::Leaving(_) => {}
+            Notice::Leaving { .. } => {}
             Notice::MemberNames { receiver, members } => self.inherit(receiver, members),
             Notice::Forget { node, incarnation } => {
                 let known = self.roster.find(node);
@@ -565,15 +566,25 @@ impl Membership {
 struct Leaving {
     steps: u32,
     next: Duration,
+    is_for_good: bool,
 }
 
 /// Leaving the cluster: the node tells the others in steps, and ignores everything that comes in meanwhile.
 impl Membership {
-    /// Leaves the cluster. Call [`Self::tick`] until [`Self::has_left`].
+    /// Leaves the cluster, perhaps only for a restart. Call [`Self::tick`] until [`Self::has_left`].
     pub fn leave(&mut self, now: Duration) {
+        self.begin_leaving(false, now);
+    }
+
+    /// Like [`Self::leave`], and tells the members that they need not wait for this node's return.
+    pub fn leave_for_good(&mut self, now: Duration) {
+        self.begin_leaving(true, now);
+    }
+
+    fn begin_leaving(&mut self, is_for_good: bool, now: Duration) {
         self.now = now;
         if self.leaving.is_none() {
-            self.leaving = Some(Leaving { steps: 0, next: now });
+            self.leaving = Some(Leaving { steps: 0, next: now, is_for_good });
             self.leave_stepwise();
         }
     }
@@ -589,7 +600,7 @@ impl Membership {
         let Some(leaving) = self.leaving.as_mut().filter(|leaving| leaving.next <= self.now) else {
             return;
         };
-        let step = leaving.steps;
+        let (step, is_for_good) = (leaving.steps, leaving.is_for_good);
         leaving.steps += 1;
         leaving.next = self.now + LEAVE_INTERVAL;
         if step > 0 {
@@ -599,7 +610,8 @@ impl Membership {
         // Packets get lost, so gossip says it more than once. An error would change nothing any more.
         let _ = match step {
             0 => {
-                self.outputs.push_back(Output::Broadcast { notice: Notice::Leaving(me).encode() });
+                let notice = Notice::Leaving { identity: me, is_for_good }.encode();
+                self.outputs.push_back(Output::Broadcast { notice });
                 Ok(())
             }
             1 => self.foca.leave_cluster(&mut self.runtime),

@@ -222,7 +222,10 @@ impl Gossip {
             }
             Command::Leave { done } => {
                 self.leaving = Some(done);
-                self.membership.leave(now);
+                match *self.shared.leave_requested.borrow() {
+                    true => self.membership.leave_for_good(now),
+                    false => self.membership.leave(now),
+                }
             }
         }
     }

@@ -90,7 +90,7 @@ impl Node {
             return Some(answer);
         }
         let followed = followed?;
-        let is_gone = is_standalone && followed != self.0.me || self.is_replaced(followed);
+        let is_gone = self.is_removed(followed, is_standalone) || self.is_replaced(followed);
         self.read_at_node(slots, None, request.second_question(shard, is_gone)?).await
     }
 
@@ -132,6 +132,17 @@ impl Node {
         match timeout(ANSWER_TIMEOUT, self.forward_waiting(question)).await {
             Ok(Ok(Lookup::Answered(read))) => encoded_page(&read.answer),
             _ => None,
+        }
+    }
+
+    /// Whether a node has left at an operator's request, or was forgotten. A node of a cluster that has no link may only be
+    /// unaware of the followed node.
+    fn is_removed(&self, followed: Followed, is_standalone: bool) -> bool {
+        let knows_members = is_standalone || self.has_links();
+        let members = self.0.members.lock();
+        match members.iter().find(|member| member.identity.node.0 == followed.id) {
+            Some(member) => !member.is_expected(),
+            None => knows_members && followed != self.0.me,
         }
     }
 

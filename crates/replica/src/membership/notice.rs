@@ -4,7 +4,7 @@
 //! ```text
 //! version 1
 //! 1  members:      the id, incarnation and state of each as in gossip, and whether it has left by itself
-//! 2  leaving:      the sender is about to leave
+//! 2  leaving:      the sender is about to leave. A byte follows its id if it leaves for good.
 //! 3  forget:       id and incarnation of a member that will not come back
 //! 4  shard peers:  how many (2 bytes), the id and the name of each, and then the members as in 1
 //! 5  member names: the name of the receiver, and for each member: as in 1, the seconds for which it has been gone
@@ -36,8 +36,8 @@ pub(super) enum Notice {
     /// All members that the sender knows, itself included, and whether each has left by itself. Only a receiver that has
     /// said that it started empty gets `shard_peers`.
     Members { members: Vec<(Member<Identity>, bool)>, shard_peers: Vec<ShardPeer> },
-    /// The sender is about to leave.
-    Leaving(Identity),
+    /// The sender is about to leave: for good at an operator's request, or else perhaps only for a restart.
+    Leaving { identity: Identity, is_for_good: bool },
     /// An operator has decided that this member will not come back.
     Forget { node: NodeId, incarnation: u64 },
     /// The members whose names the sender knows, without their shards, for a receiver that has started empty.
@@ -122,9 +122,10 @@ impl Notice {
                     bytes.push(u8::from(*left));
                 }
             }
-            Self::Leaving(identity) => {
+            Self::Leaving { identity, is_for_good } => {
                 bytes.push(LEAVING);
                 put_member(&mut bytes, &Member::down(*identity));
+                bytes.extend(is_for_good.then_some(1));
             }
             Self::Forget { node, incarnation } => {
                 bytes.push(FORGET);
@@ -160,7 +161,10 @@ impl Notice {
                 }
                 Self::Members { members, shard_peers }
             }
-            LEAVING => Self::Leaving(*read_member(&mut bytes)?.id()),
+            LEAVING => {
+                let identity = *read_member(&mut bytes)?.id();
+                Self::Leaving { identity, is_for_good: !bytes.is_empty() }
+            }
             FORGET => {
                 let node = NodeId(bytes.try_get_u64_le()?);
                 Self::Forget { node, incarnation: bytes.try_get_u64_le()? }

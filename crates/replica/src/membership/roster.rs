@@ -84,6 +84,8 @@ pub struct Member {
     pub(super) name_as_shard_peer: Option<String>,
     /// The incarnation in which it has said that it leaves.
     pub(super) leaving: Option<u64>,
+    /// The incarnation in which it has told this node that an operator has asked it to leave.
+    pub(super) leaving_for_good: Option<u64>,
     /// Whether this node has ever seen it active. If not, it has only heard that the member is gone.
     pub(super) was_seen: bool,
     /// Whether it was forgotten or replaced since it was last active.
@@ -109,9 +111,16 @@ impl Member {
             is_inherited_peer: false,
             name_as_shard_peer: None,
             leaving: None,
+            leaving_for_good: None,
             was_seen,
             is_forgotten: false,
         }
+    }
+
+    /// Whether the member runs, or may return after a restart or a fault.
+    #[must_use]
+    pub fn is_expected(&self) -> bool {
+        self.state != MemberState::Left || self.leaving_for_good != Some(self.identity.incarnation)
     }
 
     /// Whether the member has said that it is of `own`, the shard of this node, or a peer has said so. Gossip tells no shards.
