@@ -95,7 +95,7 @@ impl Verifier {
             &self.rules;
         let claim = audience_claim.as_deref().unwrap_or("aud");
         // The last audience is the whole list as it was typed, whose order must not matter here.
-        let audiences = audiences.iter().flat_map(|audience| audience.split(','));
+        let audiences = audiences.iter().flat_map(|audience| audience.split(',')).map(str::trim);
         let mut rules: Vec<String> =
             audiences.map(|audience| format!("{claim} {audience}")).collect();
         rules.push(format!("issuer {}", issuer.as_deref().unwrap_or_default()));

@@ -114,7 +114,9 @@ fn claim_rules(settings: &Settings) -> Result<ClaimRules, ConfigError> {
     // The flag and the variable split their value at commas, even if it is one audience that contains commas. So the
     // whole value is accepted as an audience too.
     if rules.audiences.len() > 1 {
-        rules.audiences.push(rules.audiences.join(","));
+        let whole = rules.audiences.join(",");
+        rules.audiences =
+            rules.audiences.iter().map(|it| it.trim().to_owned()).chain([whole]).collect();
     }
     Ok(rules)
 }
@@ -132,6 +134,7 @@ mod tests {
         let audiences = |line| with_keys(line).unwrap().claims.audiences;
         assert_eq!(audiences("jwt-audience = 'a,b'"), ["a,b"]);
         assert_eq!(audiences("jwt-audience = ['a', 'b']"), ["a", "b", "a,b"]);
+        assert_eq!(audiences("jwt-audience = ['a', ' b']"), ["a", "b", "a, b"]);
     }
 
     #[test]

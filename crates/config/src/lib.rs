@@ -31,6 +31,7 @@ use crate::settings::Settings;
 pub mod settings;
 pub mod error;
 mod home;
+mod lists;
 mod size;
 mod access;
 mod visitors;
@@ -160,7 +161,7 @@ impl Config {
     /// Never: the defaults set every field.
     pub fn new(settings: Settings) -> Result<Self, ConfigError> {
         let name_is_default = settings.name.is_none();
-        let settings = Settings::defaults().overlaid(&home::expanded(&settings)?);
+        let settings = Settings::defaults().overlaid(&lists::trimmed(&home::expanded(&settings)?));
         let set = "the defaults set every field";
         let cluster = cluster::cluster(&settings)?;
         let voters = votes::voters(&settings)?;

@@ -118,7 +118,7 @@ fn rate(settings: &Settings) -> Result<Option<Rate>, ConfigError> {
 fn networks(values: &[String]) -> Result<Vec<IpNet>, ConfigError> {
     let remedy = "use an IP address or a network, such as 10.0.0.7, 10.0.0.0/8 or fd00::/8";
     let network = |value: &String| {
-        let parsed = network(value.trim());
+        let parsed = network(value);
         parsed.ok_or_else(|| invalid("trusted-proxies", value, remedy))
     };
     values.iter().map(network).collect()

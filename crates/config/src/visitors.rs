@@ -94,7 +94,7 @@ fn list<T: Default>(
 
 fn prefixes(entries: Option<&[String]>) -> Result<Vec<String>, ConfigError> {
     let Some(entries) = entries else { return Ok(Vec::new()) };
-    let prefixes: Vec<String> = entries.iter().map(|entry| entry.trim().to_owned()).collect();
+    let prefixes = entries.to_vec();
     if prefixes.is_empty() || prefixes.iter().any(String::is_empty) {
         let remedy =
             "an empty prefix would allow all posts; list prefixes such as blog/, or unset it";
