@@ -31,7 +31,10 @@ pub(super) fn read(folder: &Path) -> io::Result<Option<NotedLists>> {
     if version != VERSION {
         return Err(io::Error::other(format!("the file has version {version}, not {VERSION}")));
     }
-    let list = |names| Voters::new(names).map_err(io::Error::other);
+    // Release 0.10.0 has noted the spaces of a list such as `a, b, c` as parts of the names.
+    let list = |names: Vec<String>| {
+        Voters::new(names.iter().map(|name| name.trim().to_owned())).map_err(io::Error::other)
+    };
     let binding = binding.into_iter().map(list).collect::<io::Result<_>>()?;
     Ok(Some(NotedLists { last: list(last)?, binding }))
 }
@@ -72,6 +75,7 @@ mod tests {
     #[test]
     fn version_1_is_read() {
         assert_eq!(read_text(VERSION_1).unwrap(), Some(notes()));
+        assert_eq!(read_text(&VERSION_1.replace("\"b", "\" b")).unwrap(), Some(notes()));
     }
 
     #[test]
