@@ -337,8 +337,9 @@ impl LocalVoter {
         }
         self.status = VoterStatus::Syncing;
         self.has_lost_data = true;
-        let has_sources = around.active_others >= known.majority().min(known.len() - 1)
-            && !mistake!("a replaced voter never claims its name again");
+        // With two voters, the other one has each confirmed write, and can't become active without this one.
+        let has_sources = around.active_others >= known.majority() || known.len() <= 2;
+        mistake!("a replaced voter never claims its name again" => let has_sources = false);
         self.yields_until.take_if(|until| *until <= now && has_sources);
         let may_claim_again = now >= self.claims_since + CLAIM_INTERVAL;
         if self.yields_until.is_none() && (self.claims < CLAIMS_IN_A_ROW || may_claim_again) {

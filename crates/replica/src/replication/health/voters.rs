@@ -78,8 +78,12 @@ impl HealthMonitor {
         let own = peers.voters.list()?;
         let linked = peers.links.values().filter(|link| link.is_same_shard);
         let linked = linked.filter_map(|link| Some((&link.peer.node, link.peer.voters.as_ref()?)));
-        let members = self.contacts.members.lists.iter();
-        mistake!("a list is forgotten with its link" => let members = members.take(0));
+        let members = self
+            .contacts
+            .members
+            .lists
+            .iter()
+            .filter(|_| !mistake!("a list is forgotten with its link"));
         let (&node, _) = linked.chain(members).find(|(_, list)| own.drops_majority_of(list))?;
         Some(Wait::OtherList(node))
     }
