@@ -249,8 +249,8 @@ fn print_totals(totals: &Totals) {
         stats.plain_clicks, stats.abandoned_clicks
     ));
     print(&format!(
-        "lists of voters: {} changed, {} refused",
-        stats.changed_lists, stats.refused_lists
+        "lists of voters: {} changed, {} refused; slips: {} undone",
+        stats.changed_lists, stats.refused_lists, stats.undone_slips
     ));
     print(&format!(
         "marks: {} checks found a marked node that lacked a due like",

@@ -8,6 +8,7 @@ mod joins;
 mod marks;
 mod variants;
 mod voters;
+mod slips;
 
 pub use variants::VARIANTS;
 
@@ -65,6 +66,7 @@ pub fn all() -> impl Iterator<Item = &'static Mistake> {
         .chain(marks::OF_MARKS)
         .chain(joins::OF_JOINS)
         .chain(voters::OF_VOTERS)
+        .chain(slips::OF_SLIPS)
         .chain(asserted::ASSERTED)
 }
 

@@ -21,6 +21,7 @@ mod health;
 mod scenes;
 mod quorum;
 mod electorates;
+mod slips;
 
 pub use copies::CopyOptions;
 pub use electorates::{ElectorateOptions, Upheaval};
@@ -28,6 +29,8 @@ pub use health::HealthOptions;
 pub use quorum::QuorumOptions;
 pub(crate) use scenes::SCENE_START;
 pub use scenes::{Scene, UNMARKED_LAG_MAX};
+pub(crate) use slips::ADDED_MAX;
+pub use slips::Slip;
 
 /// The nodes of a shard in the guide to a cluster. All of them are voters.
 pub(crate) const RECIPE_NODES: usize = 3;
@@ -147,6 +150,7 @@ impl Options {
             Scenario::Marks => drawn.with_scene(&Scene::OF_MARKS),
             Scenario::Joins => drawn.with_scene(&Scene::OF_JOINS),
             Scenario::Voters => drawn.with_electorates(),
+            Scenario::Slips => drawn.with_slip(),
         }
     }
 
@@ -327,8 +331,15 @@ impl Options {
     /// How many nodes a new node expects in its shard, itself included. `None` in the runs without that setting.
     #[must_use]
     pub fn expect_nodes(&self) -> Option<usize> {
-        let of_recipe = self.has_stories.then_some(RECIPE_NODES);
+        let of_recipe =
+            self.has_stories.then(|| if self.has_sole_voters() { 1 } else { RECIPE_NODES });
         self.health.map(|health| health.expect_nodes).or(of_recipe)
+    }
+
+    /// Whether each shard begins as a single node, which is its own voter and has one copy.
+    #[must_use]
+    pub fn has_sole_voters(&self) -> bool {
+        self.electorates.is_some_and(|electorates| electorates.voters == 1)
     }
 
     /// The number of posts, including those for requests to voters, which come last.

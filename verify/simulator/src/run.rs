@@ -214,6 +214,7 @@ impl Totals {
         sum.likes_due_at_joins += run.likes_due_at_joins;
         sum.changed_lists += run.changed_lists;
         sum.refused_lists += run.refused_lists;
+        sum.undone_slips += run.undone_slips;
         sum.lines += run.lines;
         sum.hash = sum.hash.rotate_left(5).wrapping_add(run.hash);
     }

@@ -28,6 +28,8 @@ pub enum Scenario {
     Joins,
     /// Users click at 3 to 30 nodes whose writes wait for voters. Nodes come and go, and shards and lists of voters change
     Voters,
+    /// Users click at 1 to 7 nodes while an operator gets a name, a list, a shard or a data folder wrong, and then undoes that
+    Slips,
 }
 
 impl Scenario {
@@ -47,6 +49,7 @@ impl Scenario {
             Self::Voters => 7_000_000_000,
             Self::Default => 8_000_000_000,
             Self::Moving => 9_000_000_000,
+            Self::Slips => 10_000_000_000,
         })
     }
 }

@@ -7,11 +7,12 @@ use std::time::Duration;
 use likewise_replica::limits::JOIN_TIMEOUT;
 use likewise_replica::request::memory::Memory;
 
-use crate::options::{Options, Upheaval};
+use crate::options::Options;
 use crate::rng::Rng;
 
 mod gray;
 mod upheavals;
+mod slips;
 pub(crate) mod scenes;
 
 /// The first fault happens after this time, when the cluster has formed or is about to.
@@ -100,10 +101,16 @@ pub enum Fault {
     ChangeShard { machine: usize },
     /// An operator restarts the machine with another list of voters, which names the machines whose bit is set.
     ChangeList { machine: usize, list: u32 },
+    /// An operator adds a machine to the first shard, with such a list, and with the name of the machine `name`.
+    AddAs { name: usize, list: u32 },
+    /// An operator replaces the machine by an empty one, which has the name of the machine `name`.
+    Rename { machine: usize, name: usize },
+    /// The machines that an operator has added can't reach the others any more.
+    CutOffAdded,
 }
 
 impl Fault {
-    /// The kind of this fault. A change of the shards or of a list is planned like a fault, but is none.
+    /// The kind of this fault. The steps of an operator are planned like faults, but have no kind.
     #[must_use]
     pub const fn kind(&self) -> Option<Kind> {
         Some(match self {
@@ -135,7 +142,11 @@ impl Fault {
             Self::MemoryFull { .. } => Kind::MemoryFull,
             Self::HungDisk { .. } => Kind::HungDisk,
             Self::OneWayLinks { .. } => Kind::OneWayLinks,
-            Self::ChangeShard { .. } | Self::ChangeList { .. } => return None,
+            Self::ChangeShard { .. }
+            | Self::ChangeList { .. }
+            | Self::AddAs { .. }
+            | Self::Rename { .. }
+            | Self::CutOffAdded => return None,
         })
     }
 
@@ -143,7 +154,11 @@ impl Fault {
     #[must_use]
     pub fn is_about_less_than(&self, machines: usize) -> bool {
         match *self {
-            Self::Partition { .. } | Self::Add { .. } | Self::FailedJoin { .. } => true,
+            Self::Partition { .. }
+            | Self::Add { .. }
+            | Self::FailedJoin { .. }
+            | Self::AddAs { .. }
+            | Self::CutOffAdded => true,
             Self::Flap { one, other, .. }
             | Self::Swap { one, other, .. }
             | Self::ReplacedVoter { machine: one, voter: other, .. } => one.max(other) < machines,
@@ -173,6 +188,7 @@ impl Fault {
             | Self::Sleep { machine, .. }
             | Self::ChangeShard { machine }
             | Self::ChangeList { machine, .. }
+            | Self::Rename { machine, .. }
             | Self::Burst { machine, .. } => machine < machines,
         }
     }
@@ -414,8 +430,8 @@ fn failed_disk(options: &Options) -> Option<Planned> {
 /// the other. Or one node loses all others for just long enough that a proxy gives up on its clicks.
 fn cut_links(options: &Options) -> Vec<Planned> {
     let mut rng = Rng::new(options.seed, "cut links");
-    let has_cuts = options.has_stories
-        && options.electorates.is_none_or(|it| it.upheaval != Upheaval::Strangers);
+    let has_cuts =
+        options.has_stories && options.electorates.is_none_or(|it| !it.upheaval.has_strangers());
     let count = if has_cuts { 1 + rng.below(options.machines + 1) } else { 0 };
     let second = Duration::from_secs(1);
     let cut = |_| {

@@ -104,10 +104,9 @@ impl VoterTracker {
     }
 
     /// A node has stored voter identities.
-    pub(crate) fn persisted(&mut self, machine: usize, persisted: &[u8]) {
+    pub(crate) fn persisted(&mut self, machine: usize, persisted: PersistedIdentities) {
         if let Some(voter) = self.voters.get_mut(machine) {
-            voter.persisted =
-                Some(PersistedIdentities::decode(persisted).expect("a voter wrote it"));
+            voter.persisted = Some(persisted);
         }
     }
 

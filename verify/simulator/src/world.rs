@@ -50,6 +50,7 @@ mod stories;
 mod quorum_calls;
 mod voters;
 mod electorates;
+mod slips;
 mod confirmations;
 mod recovery;
 
@@ -259,6 +260,8 @@ pub struct Stats {
     pub changed_lists: u64,
     /// Those of them at which the node refused the list.
     pub refused_lists: u64,
+    /// Slips of an operator after which the cluster has worked as before.
+    pub undone_slips: u64,
     /// Lines of the trace.
     pub lines: u64,
     /// The hash of the trace.
@@ -368,6 +371,7 @@ impl World {
     pub fn run(&mut self) -> Result<Stats, Failure> {
         let until = self.options.fault_phase;
         self.run_until(until);
+        self.undo_slip();
         if self.failure.is_none() {
             self.recover();
         }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use likewise_journal::journal::Durability;
 
-use super::{CopyOptions, Options};
+use super::{CopyOptions, Options, Slip};
 use crate::rng::Rng;
 use crate::schedule::Kind;
 
@@ -33,6 +33,20 @@ pub enum Upheaval {
     Lists,
     /// Adds empty machines that have a list of their own. The network has no faults then, which the promise requires.
     Strangers,
+    /// Makes one slip, and undoes it.
+    Slip {
+        /// What the operator gets wrong.
+        slip: Slip,
+        /// The voter that is down from before the slip until the cluster works again.
+        absent: Option<usize>,
+    },
+}
+
+impl Upheaval {
+    /// Whether empty machines get a list of their own. The promise requires that the network lets them meet the others.
+    pub(crate) const fn has_strangers(self) -> bool {
+        matches!(self, Self::Strangers | Self::Slip { slip: Slip::ForgottenShard, .. })
+    }
 }
 
 impl Options {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Fault, Planned, fault_times};
+use super::{Fault, Planned, fault_times, slips};
 use crate::options::{ElectorateOptions, Options, Upheaval};
 use crate::rng::Rng;
 
@@ -18,8 +18,10 @@ pub(super) fn faults(options: &Options) -> Vec<Planned> {
         Upheaval::Lists if rng.chance(0.4) => secession(options, electorates, rng),
         Upheaval::Lists => changing_lists(options, rng),
         Upheaval::Strangers => return strangers(options, electorates),
+        Upheaval::Slip { .. } => slips::faults(options, rng),
     };
-    for _ in 0..rng.below(3) {
+    let splits = if electorates.upheaval.has_strangers() { 0 } else { rng.below(3) };
+    for _ in 0..splits {
         let lasts = rng.duration(SECOND / 2..SECOND * 4);
         let fault = Fault::Partition { side: rng.u64() as u32, one_way: false, lasts };
         planned.push(Planned { at: rng.duration(fault_times(options)), fault });

@@ -78,6 +78,10 @@ impl World {
 
     /// Checks that a majority of one list had its vote when it met an acknowledged click of a story.
     pub(super) fn check_confirmed(&mut self, post: usize, like: Like<'_>, version: CausalLength) {
+        // A sole voter sends no write sets.
+        if self.options.has_sole_voters() {
+            return;
+        }
         let list_of = |host: &Machine| {
             // The confirmation of a lost disk is void once its successor votes without that click.
             let successor_lacks = host.node.as_ref().is_some_and(|node| {

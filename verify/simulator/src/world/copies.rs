@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use likewise_journal::journal::Durability;
+use likewise_replica::cluster::copies::CopySettings;
 use likewise_replica::cluster::health::Health;
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
@@ -71,6 +72,15 @@ impl Clicks {
 }
 
 impl World {
+    /// The settings of a machine. A node that is its own sole voter has one copy.
+    pub(super) fn copy_settings(&self, machine: usize) -> CopySettings {
+        let Machine { durability, ballot, .. } = &self.machines[machine];
+        let settings = self.options.copy_settings(machine, *durability);
+        let is_sole_voter = self.options.has_sole_voters()
+            && ballot.list.as_ref().is_some_and(|list| list.names() == [ballot.name()]);
+        CopySettings { min_copies: if is_sole_voter { 1 } else { settings.min_copies }, ..settings }
+    }
+
     /// Whether a fault leaves the promise in force, and leaves each shard enough zones to take writes again.
     pub(super) fn copies_tolerate(&self, fault: &Fault) -> bool {
         let with_doomed_zones = self.options.copies.filter(|_| self.options.electorates.is_none());
@@ -104,8 +114,7 @@ impl World {
         names: Names,
         version: CausalLength,
     ) {
-        let wanted =
-            self.options.copy_settings(machine, self.machines[machine].durability).min_copies;
+        let wanted = self.copy_settings(machine).min_copies;
         if wanted == 1 {
             return;
         }

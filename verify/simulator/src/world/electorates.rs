@@ -21,11 +21,13 @@ use crate::options::{Options, Upheaval};
 use crate::schedule::Fault;
 
 /// How long a machine is down when it gets another list.
-const DOWN: Duration = Duration::from_millis(30);
+pub(super) const DOWN: Duration = Duration::from_millis(30);
 
 /// What a machine has to do with votes.
 #[derive(Default)]
 pub(crate) struct Ballot {
+    /// The number in its name. That is the machine's own number, unless an operator has slipped.
+    pub(super) name: usize,
     /// The list in its settings. A run with clients of the voters has its list in the tracker instead.
     pub(super) list: Option<Voters>,
     /// The lists that its data folder has noted.
@@ -34,6 +36,15 @@ pub(crate) struct Ballot {
     is_whole: bool,
     /// The slots that its node confirmed after its last turn.
     slots: Slots,
+    /// Whether another node has become active under its name, and its own node has not noticed that yet.
+    is_superseded: bool,
+    /// The voter identities on its disk, and those in the image of its disk.
+    pub(super) saved: Option<PersistedIdentities>,
+    pub(super) imaged: Option<PersistedIdentities>,
+    /// Each of its names, with the hash of each list under which it has saved identities on any of its disks.
+    saved_lists: BTreeSet<(String, u64)>,
+    /// Whether it has got an old image of its disk, and has not been an active voter since.
+    pub(super) has_old_disk: bool,
 }
 
 impl Ballot {
@@ -41,16 +52,32 @@ impl Ballot {
     pub(super) fn first(options: &Options, machine: usize) -> Self {
         let of_shard = (machine % options.shards..).step_by(options.shards);
         let list = options.listed_voters().map(|voters| list_of(of_shard.take(voters)));
-        Self { list, ..Self::default() }
+        Self { name: machine, list, ..Self::default() }
     }
 
     pub(super) fn lose_disk(&mut self) {
-        (self.noted, self.is_whole) = (None, false);
+        (self.noted, self.saved, self.is_whole) = (None, None, false);
+    }
+
+    /// The name of its node.
+    pub(super) fn name(&self) -> String {
+        format!("n{}", self.name)
+    }
+
+    /// Its node has saved these identities.
+    pub(super) fn save(&mut self, identities: PersistedIdentities) {
+        self.saved_lists.insert((self.name(), identities.voters_hash));
+        self.saved = Some(identities);
     }
 }
 
 fn list_of(machines: impl Iterator<Item = usize>) -> Voters {
     Voters::new(machines.map(|machine| format!("n{machine}"))).expect("a run has a few voters")
+}
+
+/// The list of the machines whose bit is set.
+pub(super) fn list_of_bits(bits: u32) -> Voters {
+    list_of((0..32).filter(|bit| bits >> bit & 1 == 1))
 }
 
 pub(super) fn is_on(list: &Voters, machine: usize) -> bool {
@@ -66,7 +93,7 @@ impl World {
         identities: Option<&PersistedIdentities>,
     ) -> Option<Voters> {
         let Machine { ballot, has_joining_mark, .. } = &mut self.machines[machine];
-        let name = format!("n{machine}");
+        let name = ballot.name();
         let noted = ballot.noted.take().filter(|_| !*has_joining_mark);
         let note = |list| NotedLists::for_start(noted.clone(), identities, list, &name);
         let noted = match note(ballot.list.as_ref()?) {
@@ -77,6 +104,8 @@ impl World {
             }
         };
         let list = noted.last.clone();
+        ballot.is_superseded = false;
+        identities.into_iter().for_each(|identities| ballot.save(identities.clone()));
         (ballot.list, ballot.noted, ballot.slots) = (Some(list.clone()), Some(noted), Slots::NONE);
         Some(list)
     }
@@ -84,15 +113,19 @@ impl World {
     /// Restarts a machine with the list of the machines whose bit is set.
     pub(super) fn change_list(&mut self, machine: usize, bits: u32) -> bool {
         // Empty nodes with a foreign list are outside the promise, if they can't reach the others.
-        let mut hosts = self.machines.iter();
         let has_strangers =
             self.options.electorates.is_some_and(|it| it.upheaval == Upheaval::Strangers);
-        let may_change =
-            has_strangers || hosts.all(|host| host.epoch > 0 && !host.has_joining_mark);
+        let may_change = has_strangers || self.has_formed();
         if may_change {
-            self.give_list(machine, list_of((0..32).filter(|bit| bits >> bit & 1 == 1)));
+            self.give_list(machine, list_of_bits(bits));
         }
         may_change
+    }
+
+    /// Whether each of the first machines has joined.
+    pub(super) fn has_formed(&self) -> bool {
+        let first = &self.machines[..self.options.machines];
+        first.iter().all(|host| host.epoch > 0 && !host.has_joining_mark)
     }
 
     pub(super) fn give_list(&mut self, machine: usize, list: Voters) {
@@ -147,7 +180,7 @@ impl World {
             let Ballot { list, noted, .. } = &host.ballot;
             list == first && noted.as_ref().is_none_or(|noted| Some(&noted.last) == first.as_ref())
         };
-        if hosts().all(has_run_with_first) {
+        if self.options.slip().is_some() || hosts().all(has_run_with_first) {
             return;
         }
         let noted =
@@ -170,6 +203,7 @@ impl World {
                 let lost = self.running().filter(|&other| is_on(list, other) && is_lost(other));
                 !is_on(list, machine) || lost.count() < list.majority()
             }),
+            Fault::Rollback { .. } if self.options.slip().is_some() => true,
             Fault::Remove { machine }
             | Fault::Destroy { machine }
             | Fault::Rollback { machine, .. } => {
@@ -193,11 +227,18 @@ impl World {
         if ballot.list.is_none() {
             return;
         }
-        ballot.is_whole |= node.replica.voter_status() == Some(VoterStatus::Active);
+        let is_active = node.replica.voter_status() == Some(VoterStatus::Active);
+        ballot.is_whole |= is_active;
+        ballot.is_superseded &= is_active;
+        ballot.has_old_disk &= !is_active;
         let slots = node.replica.confirmed_slots();
         let before = std::mem::replace(&mut ballot.slots, slots);
         if before == slots {
             return;
+        }
+        if before.is_empty() {
+            self.supersede_namesakes(machine);
+            self.check_list_binds(machine);
         }
         self.meet_own_writes(machine);
         self.desert_new_list(machine);
@@ -218,6 +259,28 @@ impl World {
         }
     }
 
+    /// A voter has become active. Enough voters know of its identity, so no writer counts another node of its name any more.
+    fn supersede_namesakes(&mut self, machine: usize) {
+        let name = self.machines[machine].ballot.name;
+        for (other, host) in self.machines.iter_mut().enumerate() {
+            host.ballot.is_superseded |= other != machine && host.ballot.name == name;
+        }
+    }
+
+    /// Checks that the list of a voter that has become active binds all its voters. Otherwise some of them could go back to their
+    /// earlier list, while this voter goes on to a list without them.
+    fn check_list_binds(&mut self, machine: usize) {
+        let list = &self.machines[machine].ballot.noted.as_ref().expect("it has started").last;
+        let is_bound = |name: &&String| {
+            let bound = ((*name).clone(), list.hash());
+            self.machines.iter().any(|host| host.ballot.saved_lists.contains(&bound))
+        };
+        if let Some(name) = list.names().iter().find(|name| !is_bound(name)) {
+            let detail = format!("n{machine} is active under {list}, which does not bind {name}");
+            self.fail("a list with an active voter binds all its voters", detail);
+        }
+    }
+
     /// Checks that each majority that could confirm the next click on a like has this version.
     pub(super) fn check_majorities_have(&mut self, like: Like<'_>, version: CausalLength) {
         let Some(state) = &self.machines[0].synced else { return };
@@ -233,7 +296,8 @@ impl World {
     /// For each list, the running voters that confirm a slot and meet a condition, if they are a majority.
     fn majorities(&self, slot: usize, counts: impl Fn(&Machine) -> bool) -> Vec<Vec<usize>> {
         let votes = self.machines.iter().enumerate().filter_map(|(machine, host)| {
-            let confirms = host.ballot.slots.contains(slot) && host.node.is_some() && counts(host);
+            let has_vote = host.node.is_some() && !host.ballot.is_superseded;
+            let confirms = has_vote && host.ballot.slots.contains(slot) && counts(host);
             Some((machine, &host.ballot.noted.as_ref().filter(|_| confirms)?.last))
         });
         let votes = Vec::from_iter(votes);

@@ -85,6 +85,7 @@ impl World {
                 if has_one {
                     (host.image, host.image_ledger) =
                         (Some(host.disk.image()), host.ledger.clone());
+                    host.ballot.imaged = host.ballot.saved.clone();
                     let fault_end = FaultEnd::Image { machine, down, tries: IMAGE_TRIES };
                     self.after(after, Event::FaultEnd(fault_end));
                 }
@@ -201,6 +202,9 @@ impl World {
                 true
             }
             Fault::ChangeList { machine, list } => self.change_list(machine, list),
+            Fault::AddAs { name, list } => self.add_as(name, list),
+            Fault::Rename { machine, name } => self.rename(machine, name),
+            Fault::CutOffAdded => self.cut_off_added(),
             Fault::Remove { machine } => {
                 self.may_lose(machine) && {
                     self.leave(machine, None);

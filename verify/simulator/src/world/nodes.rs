@@ -177,8 +177,8 @@ impl World {
             takes_contexts: self.options.takes_contexts(machine),
             shard: self.shard_of(machine),
             started_empty: found.was_empty,
-            copies: self.options.copy_settings(machine, self.machines[machine].durability),
-            ..Peer::named(node, format!("n{machine}"))
+            copies: self.copy_settings(machine),
+            ..Peer::named(node, self.machines[machine].ballot.name())
         }
     }
 
@@ -189,7 +189,7 @@ impl World {
         found: &Found,
         voting: Option<VotersConfig>,
     ) -> Replica {
-        let copies = self.options.copy_settings(machine, self.machines[machine].durability);
+        let copies = self.copy_settings(machine);
         let replica = Replica::with_bounds(node, found.state.clone(), self.options.bounds)
             .with_copies(copies);
         let saved = found.storage.as_ref().and_then(|storage| storage.placement.as_deref());
@@ -271,6 +271,7 @@ impl World {
         self.machines[machine].node = Some(node);
         self.record(machine, "start", id, || format!("node {id:016x} at {address}"));
         self.note_likes_before_start(machine);
+        self.ask_backup(machine);
         self.look_for_cluster(machine);
     }
 
@@ -382,7 +383,7 @@ impl World {
             return false;
         }
         let host = &mut self.machines[machine];
-        (host.disk, host.may_have_lost_records) = (image, true);
+        (host.disk, host.may_have_lost_records, host.ballot.has_old_disk) = (image, true, true);
         host.ledger = std::mem::take(&mut host.image_ledger);
         host.set_disk_faults(|_| {});
         self.lose(machine, Some(&state));

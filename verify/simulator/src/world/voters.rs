@@ -52,12 +52,14 @@ impl World {
             restarts,
             start_tag: Rng::new(self.now.as_nanos() as u64, "start").u64() as u32,
             persisted,
-            ..VotersConfig::first(voters, format!("n{machine}"))
+            ..VotersConfig::first(voters, self.machines[machine].ballot.name())
         })
     }
 
     /// A node has stored voter identities.
     pub(super) fn identities_persisted(&mut self, machine: usize, persisted: &[u8]) {
+        let persisted = PersistedIdentities::decode(persisted).expect("a voter wrote it");
+        self.machines[machine].ballot.save(persisted.clone());
         self.voter_tracker.persisted(machine, persisted);
     }
 
@@ -194,6 +196,9 @@ impl World {
     /// the image. If so, the loss is recorded. If not, the machine restarts with its present disk, which makes the
     /// image older.
     pub(super) fn image_may_come(&mut self, machine: usize, down: Duration, tries: u32) -> bool {
+        if self.options.slip().is_some() {
+            return self.can_tell_old_copy(machine);
+        }
         if self.quorum_clients.is_none() || !self.voter_tracker.is_voter(machine) {
             return true;
         }

@@ -4,10 +4,11 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use likewise_sim::options::{Options, Scene};
+use likewise_sim::options::{Options, Scene, Slip};
 use likewise_sim::run::Totals;
 use likewise_sim::scenario::Scenario::{
-    self, Clicks, Copies, Default, Health, Joins, Marks, Moving, OneCopy, OneCopyMoving, Voters,
+    self, Clicks, Copies, Default, Health, Joins, Marks, Moving, OneCopy, OneCopyMoving, Slips,
+    Voters,
 };
 use likewise_sim::schedule::{Fault, Kind, Planned};
 use likewise_sim::world::World;
@@ -185,6 +186,22 @@ fn runs_of_any_size_pass_and_check_every_click() {
         assert!(stats.faults_by_kind[kind as usize] > 0, "no {kind:?}");
     }
     assert!(stats.dropped_slots > 0, "{stats:?}");
+}
+
+#[test]
+fn after_each_slip_of_an_operator_the_cluster_works_as_before() {
+    let seeds = 0..RUNS / 5;
+    let Totals { runs, stats, .. } = totals_of(Slips, seeds.clone());
+    assert!(stats.undone_slips == runs && stats.plain_clicks > 50 * runs, "{stats:?}");
+    let options = Vec::from_iter(seeds.map(|seed| Options::of(Slips, seed)));
+    for slip in Slip::ALL {
+        let has_slip = |run: &Options| run.slip().is_some_and(|(made, _)| made == slip);
+        assert!(options.iter().any(has_slip), "no {slip:?}");
+    }
+    for machines in 1..=7 {
+        assert!(options.iter().any(|run| run.machines == machines), "no {machines} nodes");
+    }
+    assert!(options.iter().any(|run| run.shards > 1));
 }
 
 #[test]
