@@ -6,6 +6,7 @@ pub(crate) mod clickers;
 mod splits;
 mod growth;
 mod lists;
+mod undoing;
 mod moves;
 mod stronger_reads;
 

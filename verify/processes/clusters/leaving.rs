@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use likewise_harness::binary::run;
 use likewise_harness::bulk::write_all;
+use likewise_harness::client::get;
 use likewise_harness::cluster::Cluster;
 use likewise_harness::load::Load;
 use likewise_harness::node::{Node, ONE_COPY};
@@ -139,4 +140,43 @@ fn only_a_dead_member_can_be_forgotten() {
     cluster.nodes[2].restart();
     cluster.wait_until_formed();
     assert_eq!(cluster.nodes[2].id(), id);
+}
+
+/// Whether the first node waits for the last one with a consumer's cursor, once the last node has gone in this way.
+fn feed_waits_after(go: impl FnOnce(&mut Cluster, &str)) -> bool {
+    let mut cluster = Cluster::start(4);
+    let id = cluster.nodes[3].id();
+    let first = get(&format!("{}/v1/changes?after=now", cluster.nodes[3].url)).unwrap();
+    go(&mut cluster, &id);
+    let cursor = first["next"].as_str().unwrap();
+    let page = get(&format!("{}/v1/changes?after={cursor}", cluster.nodes[0].url)).unwrap();
+    page["unavailable"].as_array().is_some_and(|shards| !shards.is_empty())
+}
+
+fn stop_last(cluster: &mut Cluster, id: &str) {
+    assert!(cluster.nodes[3].stop().success());
+    cluster.nodes[0].wait_until_member(id, "left");
+}
+
+#[test]
+fn the_change_feed_waits_for_a_node_that_may_only_restart() {
+    assert!(feed_waits_after(stop_last));
+}
+
+#[test]
+fn the_change_feed_does_not_wait_for_a_node_that_was_asked_to_leave() {
+    assert!(!feed_waits_after(|cluster, id| {
+        assert!(run(&["leave", "--url", &cluster.nodes[3].url]).status.success());
+        cluster.nodes[0].wait_until_member(id, "left");
+    }));
+}
+
+#[test]
+fn the_change_feed_does_not_wait_for_a_forgotten_node() {
+    assert!(!feed_waits_after(|cluster, id| {
+        stop_last(cluster, id);
+        assert!(run(&["forget", id, "--url", &cluster.nodes[0].url]).status.success());
+        cluster.nodes[0]
+            .wait_for_view("it is removed", DETECTION_TIMEOUT, |view| view.member(id).is_none());
+    }));
 }

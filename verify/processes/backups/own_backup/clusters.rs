@@ -46,6 +46,24 @@ fn two_nodes_lose_their_disks_while_the_third_is_behind() {
     assert_recovers(&mut site);
 }
 
+/// The snapshot is from the voter's last run, so no other voter can tell that the snapshot is old.
+#[test]
+fn a_voter_whose_backup_proves_its_disk_old_confirms_nothing_with_that_disk() {
+    let mut site = site_on_monday(3);
+    let snapshot = site.snapshot(0);
+    assert!(site.nodes[2].stop().success());
+    site.save(tuesday());
+    site.kill();
+    site.replace_disk(0, Some(&snapshot));
+    site.nodes[2].launch();
+    site.nodes[0].launch();
+    site.nodes[0].wait_for_log("ready in ");
+    site.nodes[2].wait_until_voting();
+    let view = get(&format!("{}/v1/cluster", site.nodes[0].url)).unwrap();
+    assert_eq!(view["standing"], "fresh", "{view}");
+    assert_recovers(&mut site);
+}
+
 #[test]
 fn a_power_failure_keeps_the_writes_that_no_backup_has() {
     let mut site = site_on_monday(3);

@@ -7,7 +7,7 @@ use super::clickers::Clickers;
 use super::{add_node, click, insist, start, voters_of, wait_for_reason};
 use crate::clicks::like_path;
 
-fn restart_with(cluster: &mut Growing, name: &str, voters: &str) {
+pub(super) fn restart_with(cluster: &mut Growing, name: &str, voters: &str) {
     assert!(cluster.node_mut(name).stop().success());
     set_flag(cluster.node_mut(name), "--voters", Some(voters));
     cluster.restart(name);

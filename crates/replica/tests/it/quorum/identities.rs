@@ -48,6 +48,23 @@ fn a_voter_restarted_with_its_data_becomes_active_again() {
 }
 
 #[test]
+fn a_restarted_voter_copies_only_the_likes_that_it_has_missed() {
+    let mut cluster = Cluster::voting(3, 3);
+    for node in 0..3 {
+        let likes = if node == 1 { 5_000 } else { 5_003 };
+        (0..likes).for_each(|user| cluster.recover(node, 1, user));
+        cluster.restart(node, 2, false);
+    }
+    cluster.connect_to(1, [0, 2]);
+    cluster.run_until_active([1]);
+    assert_eq!(cluster.nodes[1].likes(), 5_003);
+    for giver in [0, 2] {
+        let sent = cluster.nodes[giver].replica.repair_metrics();
+        assert!(sent.transferred_slots == 0 && sent.entries_sent < 10, "{sent:?}");
+    }
+}
+
+#[test]
 fn two_of_three_voters_are_enough_after_a_power_loss() {
     let mut cluster = Cluster::voting(3, 3);
     cluster.agree(0, set("ann", Action::Like, Some(0))).unwrap();
