@@ -354,7 +354,9 @@ fn full_memories(options: &Options) -> Vec<Planned> {
 /// More crashes of the first machine, which a consumer follows at first, with a random stream of their own.
 fn crashes_of_the_followed(options: &Options) -> Vec<Planned> {
     let mut rng = Rng::new(options.seed, "followed");
-    let count = if options.has_feed() && !options.is_gentle { options.faults.min(4) } else { 0 };
+    // The splits begin early, and a slip needs a cluster that has formed.
+    let has_crashes = options.has_feed() && !options.is_gentle && options.slip().is_none();
+    let count = if has_crashes { options.faults.min(4) } else { 0 };
     let kinds = [Kind::Kill, Kind::PowerLoss, Kind::Rollback];
     let kinds = &kinds[..if options.may_roll_back() { 3 } else { 2 }];
     let alone = Options { machines: 1, ..options.clone() };

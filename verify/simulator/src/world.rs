@@ -113,6 +113,8 @@ pub struct World {
     marks: Marks,
     /// Whether an operator has made the cluster forget a member.
     has_forgotten: bool,
+    /// The lists of voters that an operator has given to machines after their first ones.
+    lists_handed_out: Vec<Voters>,
     model: Model,
     planned: Vec<Planned>,
     rng: Rng,
@@ -299,6 +301,7 @@ impl World {
             stories: Stories::of(&options),
             marks: Marks::default(),
             has_forgotten: false,
+            lists_handed_out: Vec::new(),
             planned,
             rng: Rng::new(options.seed, "world"),
             merge_rng: Rng::new(options.seed, "merges"),

@@ -82,7 +82,9 @@ impl Options {
         let mut rng = Rng::new(run.seed, "slips");
         let slip = *rng.choose(&Slip::ALL);
         let voters = *rng.choose(slip.voters());
-        run.shards = 1 + usize::from(2 * voters <= FIRST_MACHINES_MAX && rng.chance(0.3));
+        // A write that another shard forwards to a sole voter has one copy, whatever the forwarding node waits for.
+        let fits_twice = (2..=FIRST_MACHINES_MAX / 2).contains(&voters);
+        run.shards = 1 + usize::from(fits_twice && rng.chance(0.3));
         (run.first_shards, run.moves, run.troubles_handovers) = (run.shards, 0, false);
         let room = if voters == 1 { 0 } else { FIRST_MACHINES_MAX / run.shards - voters };
         run.machines = run.shards * (voters + room.min(*rng.choose(&[0, 0, 1, 2, 4])));

@@ -115,11 +115,30 @@ impl World {
         // Empty nodes with a foreign list are outside the promise, if they can't reach the others.
         let has_strangers =
             self.options.electorates.is_some_and(|it| it.upheaval == Upheaval::Strangers);
-        let may_change = has_strangers || self.has_formed();
+        let list = list_of_bits(bits);
+        let may_change = (has_strangers || self.has_formed()) && self.hand_out(&list);
         if may_change {
-            self.give_list(machine, list_of_bits(bits));
+            self.give_list(machine, list);
         }
         may_change
+    }
+
+    /// Whether the operator may hand out a list. It is outside the promise to give the two halves of an even list two lists that
+    /// each lack the other half: see docs/internals/proofs.md.
+    fn hand_out(&mut self, list: &Voters) -> bool {
+        let first = Ballot::first(&self.options, 0).list;
+        let earlier = Vec::from_iter(first.iter().chain(&self.lists_handed_out));
+        let is_split = |whole: &Voters, rival: &Voters| {
+            let names = whole.names();
+            let has = |list: &Voters, name: &String| list.number(name).is_some();
+            names.iter().all(|name| has(list, name) != has(rival, name))
+                && 2 * names.iter().filter(|name| has(list, name)).count() == names.len()
+        };
+        let splits = earlier.iter().any(|whole| earlier.iter().any(|rival| is_split(whole, rival)));
+        if !splits && !self.lists_handed_out.contains(list) {
+            self.lists_handed_out.push(list.clone());
+        }
+        !splits
     }
 
     /// Whether each of the first machines has joined.
@@ -165,6 +184,9 @@ impl World {
         {
             let rivals = Vec::from_iter(others.into_iter().take(2).chain([deserter]));
             let list = list_of(rivals.iter().copied());
+            if !self.hand_out(&list) {
+                return;
+            }
             rivals.into_iter().for_each(|rival| {
                 self.after(Duration::ZERO, Event::GiveList { machine: rival, list: list.clone() })
             });
