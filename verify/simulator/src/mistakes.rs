@@ -100,7 +100,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "no deadline for a changed outbox",
-        run: (OneCopy, 2),
+        run: (OneCopy, 3),
         found_by: &["all nodes converge"],
     },
     Mistake {
@@ -146,7 +146,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a second transfer has no start flag",
-        run: (OneCopy, 19),
+        run: (OneCopy, 9),
         found_by: &["the state of a node", "no node rejects", "all nodes converge"],
     },
     Mistake {

@@ -75,7 +75,7 @@ mod tests {
     #[test]
     fn version_1_is_read() {
         assert_eq!(read_text(VERSION_1).unwrap(), Some(notes()));
-        assert_eq!(read_text(&VERSION_1.replace("\"b", "\" b")).unwrap(), Some(notes()));
+        assert_eq!(read_text(&VERSION_1.replace(r#""b""#, r#"" b""#)).unwrap(), Some(notes()));
     }
 
     #[test]

@@ -154,7 +154,7 @@ impl Cluster {
         let voting =
             VotersConfig { restarts, persisted: identities, ..VotersConfig::first(voters, name) };
         let started = &mut self.nodes[node];
-        started.id = Some(me);
+        (started.id, started.has_recovered) = (Some(me), false);
         started.voters.clone_from(&self.voters);
         started.replica =
             Replica::with_bounds(me, started.state.clone(), self.bounds).with_voters(me, voting);

@@ -102,4 +102,5 @@ pub const VARIANTS: &[(&str, &str)] = &[
     ("the length of a like is not written back", "--without all-but-ten-requests"),
     ("readers join a round that has started", "--only none --without drift,local-writes,tail"),
     ("runs are counted", "--without all-but-ten-requests,machines-without-a-vote,padding"),
+    ("a deletion that has not heard of another one does nothing", "--without clients-of-votes"),
 ];

@@ -1,6 +1,7 @@
 //! Voter identities: a voter that lost its data becomes active only after it has caught up.
 
 use likewise_replica::cluster::identities::PersistedIdentities;
+use likewise_replica::limits::SUCCESSOR_TIMEOUT;
 use likewise_replica::voters::VoterStatus;
 
 use super::*;
@@ -298,19 +299,38 @@ fn cluster_with_replaced_voter() -> Cluster {
 }
 
 #[test]
-fn a_replaced_voter_stays_inactive_until_it_is_restarted() {
+fn a_replaced_voter_stays_inactive_until_its_successor_has_gone() {
     let mut cluster = cluster_with_replaced_voter();
     cluster.connect_to(1, [0, 2, 4]);
     for _ in 0..60 {
         cluster.run_for(Duration::from_secs(1));
         assert!(cluster.is_active(4) && !cluster.is_active(1));
     }
-    cluster.disconnect_from(4, 0..4);
-    cluster.run_for(Duration::from_secs(60));
-    assert!(!cluster.is_active(1), "its replacement may have replied since");
-    cluster.restart(1, 2, false);
+    cluster.disconnect_from(1, [0, 2, 4]);
+    cluster.agree(0, set("ann", Action::Like, Some(0))).unwrap();
     cluster.connect_to(1, [0, 2]);
+    cluster.disconnect_from(4, 0..4);
+    cluster.run_for(SUCCESSOR_TIMEOUT / 2);
+    assert!(!cluster.is_active(1), "the link to its successor may only be broken");
     cluster.run_until_active([1]);
+    assert_eq!(cluster.nodes[1].likes(), 1);
+}
+
+/// Only the successor, which is down, has the like. If the replaced voter claimed its name, the wiped voter would copy from it.
+#[test]
+fn a_replaced_voter_leaves_its_name_to_its_successor_while_another_voter_lacks_its_data() {
+    let mut cluster = cluster_with_replaced_voter();
+    cluster.disconnect_from(2, [0, 3, 4]);
+    cluster.disconnect_from(3, [0, 4]);
+    cluster.agree(0, set("ann", Action::Like, Some(0))).unwrap();
+    cluster.restart(0, 1, true);
+    cluster.connect_to(1, [0, 2]);
+    cluster.connect(0, 2);
+    cluster.run_for(Duration::from_secs(60));
+    assert!(!cluster.is_active(0) && !cluster.is_active(1));
+    cluster.connect_to(4, [0, 1, 2]);
+    cluster.run_until_active([0]);
+    assert_eq!(cluster.nodes[0].likes(), 1);
 }
 
 /// Voter 0 loses its data, and must not count a copy of the state of a replaced voter.
