@@ -70,7 +70,7 @@ class Node:
 
 
 class Case(unittest.TestCase):
-    """Starts nodes, proxies and clients that end with the test."""
+    """Starts nodes, proxies and clients that end with the test. The clients keep the order of their URLs."""
 
     def folder(self) -> Path:
         return Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -95,7 +95,7 @@ class Case(unittest.TestCase):
         return proxy
 
     def client(self, *urls: str, **options: Any) -> Likewise:
-        return self.enterContext(Likewise(urls, **options))
+        return self.enterContext(Likewise(urls, keep_order=True, **options))
 
 
 class AsyncCase(Case, unittest.IsolatedAsyncioTestCase):
@@ -116,6 +116,6 @@ class BothClients(Case):
 
 class WithAsyncClient(Case):
     def client(self, *urls: str, **options: Any) -> Likewise:
-        client = BlockingClient(AsyncLikewise(urls, **options), self.enterContext(loop_in_thread()))
+        client = BlockingClient(AsyncLikewise(urls, keep_order=True, **options), self.enterContext(loop_in_thread()))
         self.addCleanup(client.aclose)
         return cast(Likewise, client)

@@ -97,7 +97,7 @@ class Simulation(unittest.TestCase):
 
         self.now = 0
         self.enterContext(patch("likewise.driver.Driver._perform", perform))
-        return Likewise(self._urls_of(nodes), **options)
+        return Likewise(self._urls_of(nodes), keep_order=True, **options)
 
     def _urls_of(self, nodes: tuple[Behavior, ...]) -> list[str]:
         self._nodes = nodes

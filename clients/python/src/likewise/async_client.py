@@ -84,6 +84,7 @@ class AsyncLikewise:
         deadline: float | None = None,
         versions_max: int = 10_000,
         tls: ssl.SSLContext | None = None,
+        keep_order: bool = False,
     ) -> None:
         try:
             from .async_driver import AsyncDriver
@@ -92,7 +93,9 @@ class AsyncLikewise:
                 f"AsyncLikewise needs aiohttp 3.13 or later ({error}); install this package with its extra, "
                 "as in `pip install 'likewise[async]'` or `pip install './clients/python[async]'`"
             ) from error
-        self._routes = Routes(urls, timeout, retry_for, deadline, versions_max, has_token=bool(token))
+        self._routes = Routes(
+            urls, timeout, retry_for, deadline, versions_max, has_token=bool(token), keep_order=keep_order
+        )
         if tls is None and any(url.lower().startswith("https:") for url in self._routes.urls):
             # The default context of aiohttp would ignore an SSL_CERT_FILE that was set after aiohttp's import.
             tls = ssl.create_default_context()

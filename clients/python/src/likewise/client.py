@@ -76,6 +76,7 @@ class Likewise:
     """A client of one cluster, which threads can share, and which keeps working after a fork.
 
     `urls` is a node or a load balancer, or several. `token` may be a function, which is called for each request.
+    Each process stays with one of the URLs, which it chooses at random. With `keep_order`, it prefers the first URL.
     An attempt fails after `timeout` seconds of silence, 5 by default. Each URL is tried, and tried again for
     `retry_for` seconds. With `deadline`, a call raises `Unavailable` after that many seconds at the latest, retries
     included. With several URLs and no `timeout`, a second node is asked too after half of that time, except in `write`.
@@ -98,8 +99,11 @@ class Likewise:
         deadline: float | None = None,
         versions_max: int = 10_000,
         tls: ssl.SSLContext | None = None,
+        keep_order: bool = False,
     ) -> None:
-        self._routes = Routes(urls, timeout, retry_for, deadline, versions_max, has_token=bool(token))
+        self._routes = Routes(
+            urls, timeout, retry_for, deadline, versions_max, has_token=bool(token), keep_order=keep_order
+        )
         self._driver = Driver(self._routes.urls, token, tls)
 
     def __enter__(self) -> Self:

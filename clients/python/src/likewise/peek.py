@@ -22,11 +22,12 @@ class Peeked(NamedTuple):
 
 def peek(transport: Transport, request: Request) -> Steps[Peeked]:
     """Makes one short attempt. The next request avoids a silent node."""
+    choice = yield from transport.rebalancer.choose(request)
     if request.deadline:
         request = replace(request, deadline=Deadline(PEEK_SHARE * request.deadline.left()))
     sent = None
     try:
-        with closing(transport.send(request)) as steps:
+        with closing(transport.send_at(choice.node, request)) as steps:
             start = next(steps)
             assert isinstance(start, Start)
             attempt: Attempt = yield replace(start, timeout=PEEK_SHARE * start.timeout)

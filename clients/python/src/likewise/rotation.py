@@ -47,6 +47,10 @@ class Rotation:
             if node == self.in_use and time.monotonic() >= self._next_search:
                 self._origin = None
 
+    def return_to(self, node: int) -> None:
+        with self._lock.get():
+            self.in_use = node
+
     def _move_on(self) -> None:
         self.in_use = (self.in_use + 1) % self._size
         if self._origin is not None:

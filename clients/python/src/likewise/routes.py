@@ -4,6 +4,7 @@ The types of some inner functions are in quotes, because Python would otherwise 
 """
 
 import json
+import secrets
 import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from copy import copy
@@ -24,6 +25,7 @@ from .ids import Id, id_text, id_texts
 from .listing import Page, Pages
 from .methods import is_original
 from .peek import Peeked, peek
+from .spread import order_of_process
 from .steps import Call, Request, Response, Steps
 from .stream import EventReader
 from .targets import target
@@ -62,14 +64,26 @@ class Routes:
         deadline: float | None,
         versions_max: int,
         has_token: bool,
+        keep_order: bool,
     ) -> None:
         if deadline is not None and not 0 < deadline < threading.TIMEOUT_MAX:
             raise ValueError(f"invalid deadline {deadline}; use a positive number of seconds, or None for no deadline")
         self._deadline = deadline
-        urls = [urls] if isinstance(urls, str) else urls
+        urls = [urls] if isinstance(urls, str) else list(urls)
         self._reserves_time = timeout is None and len(urls) > 1
-        self._transport = Transport(urls, TIMEOUT if timeout is None else timeout, retry_for, has_token)
+        # The application may have given the module `random` the same seed in all its workers.
+        seed = secrets.randbits(64)
+
+        def new_transport() -> Transport:
+            order = urls if keep_order else order_of_process(urls, seed)
+            return Transport(order, TIMEOUT if timeout is None else timeout, retry_for, has_token)
+
+        self._transports = PerProcess(new_transport)
         self._clicks = PerProcess(lambda: Clicks(versions_max))
+
+    @property
+    def _transport(self) -> Transport:
+        return self._transports.get()
 
     @property
     def urls(self) -> Sequence[str]:

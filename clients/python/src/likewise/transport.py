@@ -17,6 +17,7 @@ from .deadline import Deadline
 from .errors import Refused, Unavailable
 from .forks import PerProcess
 from .rotation import Rotation
+from .spread import Rebalancer
 from .steps import Attempt, Pause, Request, Response, Start, Steps, Wait
 
 Token = str | Callable[[], str] | None
@@ -104,6 +105,7 @@ class Transport:
                 raise ValueError(f"{url!r} is not the URL of a node; write it like 'http://127.0.0.1:8080'")
         self.urls = [url.rstrip("/") for url in urls]
         self._rotation = Rotation(len(urls))
+        self.rebalancer = Rebalancer(self.urls, self._rotation)
         self._budgets = [Budget() for _ in urls]
         # One object for each request in progress.
         self._in_progress: PerProcess[set[object]] = PerProcess(set)
@@ -125,9 +127,28 @@ class Transport:
         `attempts` and `is_repetition` are for clicks: see `_prefer_original`. `refused` is an attempt of another
         request, which counts as the first attempt of this one.
         """
+        if not _is_call(request, prefers_linked):
+            return (yield from self.send_at(self._rotation.in_use, request, prefers_linked=prefers_linked))
+        choice = yield from self.rebalancer.choose(request)
+        response = yield from self.send_at(
+            choice.node, request, attempts=attempts, is_repetition=is_repetition, refused=refused
+        )
+        self.rebalancer.note_success(request, choice)
+        return response
+
+    def send_at(
+        self,
+        node: int,
+        request: Request,
+        *,
+        prefers_linked: bool = False,
+        attempts: Attempts | None = None,
+        is_repetition: Callable[[Response], bool] | None = None,
+        refused: Sent | None = None,
+    ) -> Steps[Response]:
+        """Like `send`, but the caller has chosen the node of the first attempt."""
         deadline = request.deadline
         began = time.monotonic()
-        node = self._rotation.in_use
         ticket = object()
         in_progress = self._in_progress.get()
         in_progress.add(ticket)
@@ -146,7 +167,7 @@ class Transport:
                     self._note_response(outcome, node)
                     return outcome
             # Streams, exports and the change feed are few, and a busy client must not use up their retries.
-            is_budgeted = not prefers_linked and request.idle is None
+            is_budgeted = _is_call(request, prefers_linked)
             progress = _Progress(request, attempts or Attempts(), is_repetition, is_budgeted, node)
             response = yield from self._retry(progress, first, began)
         finally:
@@ -324,6 +345,11 @@ class Transport:
             self._rotation.marked(node)
         elif response.status < 300:
             self._rotation.succeeded(node)
+
+
+def _is_call(request: Request, prefers_linked: bool) -> bool:
+    """Whether a request belongs to a short call, and not to a stream, an export or the change feed."""
+    return not prefers_linked and request.idle is None
 
 
 def _wait(running: list[Attempt], deadline: Deadline, *, has_next_node: bool) -> Wait:
