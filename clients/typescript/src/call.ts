@@ -4,6 +4,7 @@ import { VersionLost, isSeenTooNew } from "./embedded/clicks.js";
 import { type Connection, Deadline, LikewiseError, type Request, isTemporary, pause, throwIfAborted } from "./embedded/connection.js";
 import { Refusals } from "./embedded/nodes.js";
 import { newLightController } from "./light-signal.js";
+import type { Rebalancer } from "./spread.js";
 
 /** How long a call waits for a slow node that may have made a change, after another node has answered. */
 const ORIGINAL_WAIT_MS = 1000;
@@ -34,6 +35,7 @@ export interface Failure {
 
 export class Call {
   readonly #connection: Connection;
+  readonly #rebalancer: Rebalancer;
   readonly #milliseconds: number | undefined;
   readonly #nodesAtOnce: number;
   /** The time of the deadline. */
@@ -42,8 +44,9 @@ export class Call {
   #busy: Map<number, { error: LikewiseError; until: number }> | undefined;
 
   /** @param nodesAtOnce up to this many, a request also goes to the next node if a node is silent for half of the time left */
-  constructor(connection: Connection, milliseconds: number | undefined, nodesAtOnce: number) {
+  constructor(connection: Connection, rebalancer: Rebalancer, milliseconds: number | undefined, nodesAtOnce: number) {
     this.#connection = connection;
+    this.#rebalancer = rebalancer;
     this.#milliseconds = milliseconds;
     this.#end = milliseconds === undefined ? Infinity : performance.now() + milliseconds;
     this.#nodesAtOnce = milliseconds === undefined ? 1 : nodesAtOnce;
@@ -54,8 +57,22 @@ export class Call {
     return Math.min(this.#connection.timeout, this.#timeLeft());
   }
 
+  /** Must come before the first attempt of each request. See `Rebalancer.prepare`. */
+  prepare(signal?: AbortSignal): Promise<void> | null {
+    return this.#rebalancer.prepare(() => this.#timeLeft(), signal);
+  }
+
   /** Sends a request with retries, and returns the JSON of the response. */
   async request<T>(request: Request, hooks: Hooks<T> = {}): Promise<T> {
+    const preparation = this.prepare(request.signal);
+    if (preparation) await preparation;
+    const { returns } = this.#rebalancer;
+    const answer = await this.#send(request, hooks);
+    this.#rebalancer.noteSuccess(request, returns);
+    return answer;
+  }
+
+  async #send<T>(request: Request, hooks: Hooks<T>): Promise<T> {
     if (this.#nodesAtOnce > 1 || request.signal?.aborted || this.#timeLeft() <= 0) return this.retry(request, hooks);
     // Nearly every request ends with its first attempt, and needs none of the records of retries.
     const connection = this.#connection;
@@ -116,7 +133,9 @@ export class Call {
   }
 
   /** Makes one short attempt at an optional read, and returns null if it fails. The next request avoids a silent node. */
-  peek<T>(request: Request): Promise<T | null> {
+  async peek<T>(request: Request): Promise<T | null> {
+    const preparation = this.prepare(request.signal);
+    if (preparation) await preparation;
     const timeout = PEEK_SHARE * this.timeForAttempt;
     const answer = this.#connection.attempt<T>(request, request.signal, { timeout });
     return answer.catch((error) => (error instanceof LikewiseError ? null : Promise.reject(error)));

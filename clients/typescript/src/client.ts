@@ -17,6 +17,7 @@ import { idText } from "./ids.js";
 import { JoinedCounts } from "./joined-counts.js";
 import type * as options from "./options.js";
 import { Pages } from "./pages.js";
+import { Rebalancer, shuffled } from "./spread.js";
 
 type Query = options.Abortable & { kind?: string; consistency?: api.Consistency };
 
@@ -26,6 +27,7 @@ export class Likewise {
   protected static readonly transport: Transport = fetchTransport((url, outgoing) => fetch(url, outgoing));
 
   readonly #connection: Connection;
+  readonly #rebalancer: Rebalancer;
   /** Null with a token function, which may give each caller another token. */
   readonly #joinedCounts: JoinedCounts | null;
   readonly #clicks = new Clicks();
@@ -45,7 +47,8 @@ export class Likewise {
     }
     const { token, timeout, attempts } = settings;
     const transport = settings.fetch ? fetchTransport(settings.fetch) : new.target.transport;
-    this.#connection = new Connection(bases, { token, timeout, attempts, transport });
+    this.#connection = new Connection(settings.keepOrder ? bases : shuffled(bases), { token, timeout, attempts, transport });
+    this.#rebalancer = new Rebalancer(this.#connection);
     this.#joinedCounts = typeof token === "function" ? null : new JoinedCounts(this.#connection, () => this.#beginCall());
     this.#deadline = settings.deadline;
     this.#nodesAtOnce = settings.timeout === undefined ? Math.min(bases.length, this.#connection.attempts) : 1;
@@ -299,7 +302,7 @@ export class Likewise {
    * A clear, a deletion or a reopening has no `seen`, so a copy that a silent node runs later would undo newer changes.
    */
   #beginCall({ staysWithNode = false } = {}) {
-    return new Call(this.#connection, this.#deadline, staysWithNode ? 1 : this.#nodesAtOnce);
+    return new Call(this.#connection, this.#rebalancer, this.#deadline, staysWithNode ? 1 : this.#nodesAtOnce);
   }
 }
 

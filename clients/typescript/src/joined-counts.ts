@@ -107,6 +107,8 @@ class SharedQuery {
    * The query goes on, because its node may be merely slow.
    */
   async #waitForAnswer() {
+    const preparation = this.call.prepare();
+    if (preparation) await preparation;
     const { rotation } = this.#connection;
     const node = rotation.inUse;
     const timeout = this.call.timeForAttempt;

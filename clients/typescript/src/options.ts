@@ -23,6 +23,8 @@ export interface ClientOptions {
    * `events`, `changes` and `export` are meant to run for long, so they have no deadline.
    */
   deadline?: number;
+  /** Prefers the first URL, as for nodes in several regions. By default, each client stays with a URL that it chooses at random. */
+  keepOrder?: boolean;
 }
 
 export interface Abortable {

@@ -99,7 +99,7 @@ test("`now` skips the replay, and counts can come alone", async (t) => {
 test("a lost node is waited for, and then replayed by another", async (t) => {
   const [first, second] = await startCluster(t);
   const proxy = await startProxy(t, second.url);
-  const [likes, survivor] = [new Likewise([first.url, proxy.url]), new Likewise(second.url)];
+  const [likes, survivor] = [new Likewise([first.url, proxy.url], { keepOrder: true }), new Likewise(second.url)];
   await likes.write(["ann", "bob"].map((user) => ({ post: "p", user })));
   await eventually(async () => equal((await survivor.count("p")).likes, 2));
   const mirror = new Mirror();
@@ -181,7 +181,7 @@ test("a node that is alone is left for one that is not", async (t) => {
   await new Likewise(linked.url).like("p", "ann");
   const broken = await startProxy(t, linked.url);
   broken.faults = ["lose"];
-  const likes = new Likewise([alone.url, broken.url, linked.url]);
+  const likes = new Likewise([alone.url, broken.url, linked.url], { keepOrder: true });
   deepEqual(users(await Array.fromAsync(likes.changes())), ["ann"]);
   equal((await likes.count("p")).likes, 1);
 });
@@ -190,7 +190,7 @@ test("the last node is used although it is alone", async (t) => {
   const alone = await startNode(t, "--cluster", "127.0.0.1:0", "--min-copies", "1");
   const broken = await startProxy(t, alone.url);
   broken.faults = Array(10).fill(503);
-  const likes = new Likewise([alone.url, broken.url]);
+  const likes = new Likewise([alone.url, broken.url], { keepOrder: true });
   await likes.like("p", "ann");
   for (let turn = 0; turn < 3; turn++) deepEqual(users(await Array.fromAsync(likes.changes())), ["ann"]);
   equal(broken.requests.length, 1, "the client searches with every request");

@@ -64,7 +64,7 @@ test("a click that changes nothing succeeds well before the deadline, although t
 test("a version that a node has reported long ago is a guess", async (t) => {
   const { url } = await startNode(t);
   const proxy = await startProxy(t, url);
-  const likes = new Likewise([proxy.url, url]);
+  const likes = new Likewise([proxy.url, url], { keepOrder: true });
   await likes.state("p", "ann");
   await send(url, { method: "DELETE", path: "/v1/posts/p/likes/ann?seen=1" });
   const now = performance.now.bind(performance);
@@ -85,7 +85,7 @@ test("a name that can't be resolved is no reason to give up a click", async (t) 
 
 test("a node that is down is no reason to give up a click", async (t) => {
   const [first, second] = [await startNode(t), await startNode(t)];
-  const likes = new Likewise([first.url, second.url]);
+  const likes = new Likewise([first.url, second.url], { keepOrder: true });
   await likes.like("p", "ann");
   await first.kill();
   await send(second.url, { method: "DELETE", path: "/v1/posts/p/likes/ann?seen=1" });
@@ -163,7 +163,7 @@ test("a version is kept if a node only lags", async (t) => {
     { urls: [first], headers: [stale, stale, stale, stale] },
   ];
   for (const [post, { urls, headers }] of cases.entries()) {
-    const likes = new Likewise(urls);
+    const likes = new Likewise(urls, { keepOrder: true });
     await likes.clearPost(post);
     const { version } = await likes.like(post, "ann");
     refusals.push(...headers);

@@ -25,7 +25,7 @@ async function start(t: TestContext, ...states: State[]) {
       response.writeHead(node.status).end(JSON.stringify({ post: node.name, liked: true, version: 1, changed: true, ...page }));
     }),
   );
-  const likes = new Likewise(await Promise.all(urls));
+  const likes = new Likewise(await Promise.all(urls), { keepOrder: true });
   let skipped = 0;
   t.mock.method(performance, "now", () => skipped);
   const repeat = (call: () => Promise<string>) => async (times: number) => {

@@ -48,7 +48,7 @@ const BROKEN_ANSWERS: Record<string, RequestListener> = {
 for (const [name, listener] of Object.entries(BROKEN_ANSWERS)) {
   test(`a broken answer leads to the next node: ${name}`, { timeout: 60_000 }, async (t) => {
     const urls = [await serve(t, listener), await serve(t, (_, response) => response.end(COUNT))];
-    equal((await new Likewise(urls, { attempts: 2, timeout: 600_000 }).count("p")).likes, 1);
+    equal((await new Likewise(urls, { keepOrder: true, attempts: 2, timeout: 600_000 }).count("p")).likes, 1);
   });
 }
 

@@ -17,7 +17,7 @@ const WORKER = `
 import { Likewise } from "likewise";
 
 async function useClient(urls) {
-  const likes = new Likewise(urls, { attempts: urls.length, deadline: 20000 });
+  const likes = new Likewise(urls, { keepOrder: true, attempts: urls.length, deadline: 20000 });
   const results = [(await likes.like("p", "ann")).liked, (await likes.write([{ post: "p", user: "bob" }])).changed];
   results.push((await likes.count("p")).likes, (await likes.query(["p"]))[0].likes);
   for await (const line of likes.export()) results.push(line.post);
