@@ -246,10 +246,12 @@ podLabels: {}
 priorityClassName: ""
 nodeSelector: {}
 tolerations: []
+# The chart adds a preferred `podAntiAffinity` for zones, unless you set `zoneFrom` or `topologySpreadConstraints`.
 affinity: {}
-# By default the voters of each shard are spread over zones and machines if possible, and `zoneFrom` makes that a
-# requirement. In constraints of your own, select the voters by the label `apps.kubernetes.io/pod-index`, and add
-# `matchLabelKeys: [likewise/shard]`.
+# By default the voters of each shard are spread over machines and zones if possible, and `zoneFrom` makes that a
+# requirement. Constraints of your own replace these rules. Select the voters by the label `apps.kubernetes.io/pod-index`,
+# and add `matchLabelKeys: [likewise/shard]`. Name only labels that your machines have: a `ScheduleAnyway` constraint
+# for a missing label turns off the other `ScheduleAnyway` constraints.
 topologySpreadConstraints: []
 # Additions to the pods of nodes.
 extraEnv: []

@@ -48,16 +48,29 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+      # The preference for different zones is not a topology spread constraint. If a machine lacks the label of one
+      # `ScheduleAnyway` constraint, the scheduler ignores all such constraints for that machine. So without zone labels,
+      # voters could share a machine.
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: likewise
+                  matchExpressions:
+                    - {key: apps.kubernetes.io/pod-index, operator: In, values: ["0", "1", "2"]}
+            # Further pods repel voters too. So all pods are spread, or a zone with many further pods would get no voter.
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: likewise
       # Only the voters count, because further pods don't make up for two voters on one machine.
       topologySpreadConstraints:
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              app.kubernetes.io/name: likewise
-            matchExpressions:
-              - {key: apps.kubernetes.io/pod-index, operator: In, values: ["0", "1", "2"]}
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway

@@ -28,7 +28,7 @@ patches:
       - op: remove
         path: /spec/template/spec/topologySpreadConstraints/0/labelSelector/matchExpressions
       - op: remove
-        path: /spec/template/spec/topologySpreadConstraints/1/labelSelector/matchExpressions
+        path: /spec/template/spec/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution/0
       - op: test
         path: /spec/template/spec/containers/0/volumeMounts/0/name
         value: data

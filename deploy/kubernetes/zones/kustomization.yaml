@@ -2,8 +2,8 @@
 #
 # This needs Kubernetes 1.35 or later, which copies the label topology.kubernetes.io/zone of a machine to its pods.
 # For an older cluster, or one without zones, treat each machine as a zone. Below, set `fieldPath` to `spec.nodeName`.
-# Replace both occurrences of `topologySpreadConstraints/0` with `topologySpreadConstraints/1`, and the topology key
-# with `kubernetes.io/hostname`.
+# In the step for `topologySpreadConstraints/0`, change `add` to `replace`, and the topology key to
+# `kubernetes.io/hostname`.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 
@@ -13,11 +13,8 @@ resources:
 patches:
   - target: {kind: StatefulSet, name: likewise}
     patch: |
-      - op: test
-        path: /spec/template/spec/topologySpreadConstraints/0/topologyKey
-        value: topology.kubernetes.io/zone
       # Nodes in too few zones would refuse all writes, so a pod rather waits for a machine in another zone.
-      - op: replace
+      - op: add
         path: /spec/template/spec/topologySpreadConstraints/0
         value:
           topologyKey: topology.kubernetes.io/zone

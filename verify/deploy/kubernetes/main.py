@@ -23,6 +23,7 @@ from operations import (
     shards,
     voters,
 )
+from placement import placement
 from rescue import rescue
 from scaling import five_voters, scale
 
@@ -34,6 +35,7 @@ ROUNDS: list[list[Scenario]] = [
     [released, kustomize, copies, voters, helm, protections, shards, memory, offline],
     [restored_kustomize, restored_helm, checked_kustomize, checked_helm, adopt_helm, adopt_kustomize, rescue],
     [scale, five_voters, open_release, kept_tokens, make_run],
+    [placement],
     [lost_volume, lost_memory],
 ]
 # The CPU requests of their pods must fit on two cores.

@@ -79,7 +79,7 @@ spec:
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.affinity }}
+      {{- with include "likewise.affinity" . | fromYaml }}
       affinity: {{- toYaml . | nindent 8 }}
       {{- end }}
       securityContext: {{- include "likewise.podSecurity" . | nindent 8 }}
@@ -87,7 +87,12 @@ spec:
         {{- if .Values.topologySpreadConstraints }}
         {{- toYaml .Values.topologySpreadConstraints | nindent 8 }}
         {{- else }}
-        {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
+        {{- /* Without `zoneFrom`, the affinity spreads over zones. _placement.tpl gives the reason. */}}
+        {{- $keys := list "kubernetes.io/hostname" }}
+        {{- if $zone }}
+        {{- $keys = prepend $keys "topology.kubernetes.io/zone" }}
+        {{- end }}
+        {{- range $keys }}
         - topologyKey: {{ . }}
           maxSkew: 1
           {{- if eq . (get $zone "topologyKey") }}

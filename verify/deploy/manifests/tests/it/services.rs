@@ -29,8 +29,12 @@ fn the_stateful_set_selects_its_pods_and_spreads_its_voters() {
         assert!(matches(&rendering.set()["selector"], labels), "{}", rendering.name);
         let spread = list(&rendering.pod()["topologySpreadConstraints"]);
         let over: Vec<&str> = spread.clone().map(|rule| text(&rule["topologyKey"])).collect();
-        assert_eq!(over, ["topology.kubernetes.io/zone", "kubernetes.io/hostname"]);
         let variables = variables(&rendering);
+        if variables.contains_key("LIKEWISE_ZONE") {
+            assert_eq!(over, ["topology.kubernetes.io/zone", "kubernetes.io/hostname"]);
+        } else {
+            assert_eq!(over, ["kubernetes.io/hostname"], "{}", rendering.name);
+        }
         let voters = variables.get("LIKEWISE_VOTERS").into_iter().flat_map(|list| list.split(','));
         let indexes: Vec<&str> = voters.map(|voter| voter.rsplit_once('-').unwrap().1).collect();
         // Without several voters, all pods are spread.
@@ -44,6 +48,28 @@ fn the_stateful_set_selects_its_pods_and_spreads_its_voters() {
             assert!(selects(&selector["matchLabels"], labels), "{}", rendering.name);
             assert_eq!(selector["matchExpressions"], only_voters, "{}", rendering.name);
         }
+    }
+}
+
+#[test]
+fn pods_without_a_zone_prefer_different_zones() {
+    for rendering in renderings() {
+        if variables(&rendering).contains_key("LIKEWISE_ZONE") {
+            continue;
+        }
+        let voters = &rendering.pod()["topologySpreadConstraints"][0]["labelSelector"];
+        let all_pods = json!({ "matchLabels": voters["matchLabels"] });
+        let mut expected = vec![voters, &all_pods];
+        expected.dedup();
+
+        let anti_affinity = &rendering.pod()["affinity"]["podAntiAffinity"];
+        let mut selectors = Vec::new();
+        for preference in list(&anti_affinity["preferredDuringSchedulingIgnoredDuringExecution"]) {
+            let term = &preference["podAffinityTerm"];
+            assert_eq!(term["topologyKey"], "topology.kubernetes.io/zone");
+            selectors.push(&term["labelSelector"]);
+        }
+        assert_eq!(selectors, expected, "{}", rendering.name);
     }
 }
 

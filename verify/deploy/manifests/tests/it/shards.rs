@@ -54,7 +54,7 @@ fn assert_own_selectors(renderings: &[Rendering]) {
         let is_original = name(one.the("StatefulSet")) == "likewise";
         let set = (!is_original).then(|| &one.set()["selector"]);
         let selectors: Vec<&Value> = spread.chain([budget]).chain(set).collect();
-        assert!(selectors.len() >= 3);
+        assert!(selectors.len() >= 2);
         for (other_number, other) in renderings.iter().enumerate() {
             for selector in &selectors {
                 let is_selected = selects(&selector["matchLabels"], node_labels(other));
