@@ -25,6 +25,7 @@ from operations import (
 )
 from placement import placement
 from rescue import rescue
+from rollback import growth_rolled_back, growth_that_binds, growth_undone_by_upgrade
 from scaling import five_voters, scale
 
 Scenario = Callable[[Namespace], None]
@@ -35,7 +36,7 @@ ROUNDS: list[list[Scenario]] = [
     [released, kustomize, copies, voters, helm, protections, shards, memory, offline],
     [restored_kustomize, restored_helm, checked_kustomize, checked_helm, adopt_helm, adopt_kustomize, rescue],
     [scale, five_voters, open_release, kept_tokens, make_run],
-    [placement],
+    [placement, growth_rolled_back, growth_undone_by_upgrade, growth_that_binds],
     [lost_volume, lost_memory],
 ]
 # The CPU requests of their pods must fit on two cores.

@@ -82,9 +82,32 @@ matchExpressions:
 {{- end }}
 
 {{/*
+Not empty if the StatefulSet `.Set` returns to the voters of its last complete rollout, while one of the voters in
+`.Dropped` has no pod or a pending one. That voter has probably never run. Only the nodes know whether a majority has
+formed all the same, and they then refuse the old list.
+*/}}
+{{- define "likewise.undoesPendingGrowth" -}}
+{{- $namespace := .Release.Namespace }}
+{{- $completeVoters := "" }}
+{{- with lookup "apps/v1" "StatefulSet" $namespace .Set | dig "status" "currentRevision" "" }}
+{{- range lookup "apps/v1" "ControllerRevision" $namespace . | dig "data" "spec" "template" "spec" "containers" list }}
+{{- if eq .name "likewise" }}
+{{- $completeVoters = include "likewise.variable" (dict "Name" "LIKEWISE_VOTERS" "Env" .env "Release" $.Release) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if eq $completeVoters (include "likewise.voters" .) }}
+{{- range .Dropped }}
+{{- $phase := lookup "v1" "Pod" $namespace . | dig "status" "phase" "Pending" }}
+{{- if eq $phase "Pending" }}true{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
 Refuses two changes of the installed lists. Without access to the cluster, as in offline rendering, nothing is refused.
 - A list must not lose a majority, because writes that this majority has confirmed might exist on no other node. The nodes
-  refuse such a list too, but only after Kubernetes has removed pods.
+  refuse such a list too, but only after Kubernetes has removed pods. The way back from a pending growth is not refused.
 - `auto` must not shorten a list of more than three, because writes pause during the change.
 */}}
 {{- define "likewise.judgeChangeOfVoters" -}}
@@ -101,7 +124,8 @@ Refuses two changes of the installed lists. Without access to the cluster, as in
 {{- $dropped := list }}
 {{- range $old }}{{ if not (has . $new) }}{{ $dropped = append $dropped . }}{{ end }}{{ end }}
 {{- $before = concat $before $old }}
-{{- if ge (len $dropped) $majority }}
+{{- $losesMajority := ge (len $dropped) $majority }}
+{{- if and $losesMajority (not (include "likewise.undoesPendingGrowth" (merge (dict "Dropped" $dropped) $set))) }}
 {{- $dropsMajority = printf "changing %s to %s" (join "," $old) (join "," $new) }}
 {{- /* The next step keeps the voters that stay, and drops only a minority. */}}
 {{- $step := $old }}
