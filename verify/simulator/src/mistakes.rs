@@ -366,7 +366,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a quorum write needs no write set",
-        run: (OneCopy, 4),
+        run: (OneCopy, 5),
         found_by: &[POST, LIKE],
     },
     // Shards.

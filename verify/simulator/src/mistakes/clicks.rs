@@ -6,10 +6,10 @@ use crate::scenario::Scenario::Clicks;
 pub(super) const OF_CLICKS: &[Mistake] = &[
     lost_in(1, "no click is redone"),
     lost_in(4, "an untouched like is confirmed alone"),
-    lost_in(58, "a report overlooks a rival"),
+    lost_in(12, "a report overlooks a rival"),
     lost_in(19, "an older click is redone"),
-    lost_in(39, "a redo beats a later clear"),
-    lost_in(42, "nothing is left of a vote that was taken back"),
+    lost_in(4, "a redo beats a later clear"),
+    lost_in(245, "nothing is left of a vote that was taken back"),
     lost_in(418, "a click is redone however late"),
     lost_in(53, "a click is redone after its client has gone"),
 ];
