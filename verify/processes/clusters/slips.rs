@@ -23,7 +23,7 @@ struct Slip {
 const SETTINGS: &[Slip] = &[
     Slip {
         findings: &["one-copy", "no-expect-nodes"],
-        remedy: "remove min-copies",
+        remedy: "without min-copies",
         make: |site| site.restart_all("--min-copies", Some("1")),
         mend: |site| site.restart_all("--min-copies", None),
     },
