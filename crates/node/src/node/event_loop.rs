@@ -46,7 +46,7 @@ use likewise_state::state::Totals;
 use tokio::sync::{mpsc, oneshot};
 
 use super::clock::Uptime;
-use super::moving::log_moves;
+use super::moving::{ObstacleTimer, log_moves};
 use super::requests::Reply;
 use super::status::Decided;
 use super::turns::{Loop, Next};
@@ -107,6 +107,7 @@ pub(super) struct EventLoop {
     /// The numbers of moves and of layouts that were published last.
     moves: u64,
     layouts: u64,
+    obstacle_timer: ObstacleTimer,
     stopping: bool,
 }
 
@@ -167,6 +168,7 @@ impl EventLoop {
             repair: RepairMetrics::default(),
             moves: 0,
             layouts: 0,
+            obstacle_timer: ObstacleTimer::default(),
             stopping: false,
         }
     }
@@ -306,8 +308,10 @@ impl EventLoop {
             || self.moves != self.replica.moves()
         {
             (self.next_view, self.moves) = (now + VIEW_INTERVAL, self.replica.moves());
-            let moves = self.replica.move_status().unwrap_or_default();
-            log_moves(&self.node.move_status(), &moves);
+            let before = self.node.move_status();
+            let mut moves = self.replica.move_status().unwrap_or_default();
+            self.obstacle_timer.hide_recent(&before, &mut moves, now);
+            log_moves(&before, &moves);
             let peers = self.replica.peers();
             let turn = turn_among(&self.node, &peers);
             if let Some(writer) = self.writer.as_ref().filter(|_| turn != self.turn) {

@@ -27,6 +27,10 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a node may take for its inventory, for which it reads all users. Then the checks of a move do without it.
 const INVENTORY_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// How long an obstacle must last before a move counts as stuck. A healthy move meets obstacles too, for example until the
+/// other nodes have saved the new map and have said so.
+const STUCK_AFTER: Duration = Duration::from_secs(5);
+
 impl Node {
     /// The map of this node, and what moves here.
     #[must_use]
@@ -100,6 +104,30 @@ impl Node {
     }
 }
 
+/// Tells a move that is stuck from one that waits for a moment. The log, the metrics and the API all show its result.
+#[derive(Default)]
+pub(super) struct ObstacleTimer {
+    /// Since when the move has had some obstacle without a break, under the present map.
+    blocked_since: Option<Duration>,
+}
+
+impl ObstacleTimer {
+    /// Removes the obstacle from `status`, unless the move has been blocked for [`STUCK_AFTER`].
+    pub(super) fn hide_recent(
+        &mut self,
+        before: &MoveStatus,
+        status: &mut MoveStatus,
+        now: Duration,
+    ) {
+        let earlier = self.blocked_since.filter(|_| status.map == before.map);
+        let blocked_since = earlier.unwrap_or(now);
+        self.blocked_since = status.obstacle.is_some().then_some(blocked_since);
+        if now < blocked_since + STUCK_AFTER {
+            status.obstacle = None;
+        }
+    }
+}
+
 /// Tells the operator when the map has changed, and when a move ends or gets stuck.
 pub(super) fn log_moves(before: &MoveStatus, now: &MoveStatus) {
     if before.map != now.map {
@@ -118,5 +146,34 @@ pub(super) fn log_moves(before: &MoveStatus, now: &MoveStatus) {
     }
     if let Some(obstacle) = now.obstacle.as_ref().filter(|_| before.obstacle != now.obstacle) {
         tracing::warn!(reason = obstacle.reason(), "slots can't move at this node: {obstacle}");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use likewise_replica::shards::moving::status::Obstacle;
+
+    use super::*;
+
+    #[test]
+    fn a_move_is_stuck_only_while_one_map_has_had_an_obstacle_for_five_seconds() {
+        let first_map = ShardMap::default().completed(|_| 1);
+        let second_map = first_map.clone().opened(&"b".into(), 1);
+        let mut timer = ObstacleTimer::default();
+        let mut before = MoveStatus::default();
+        for (second, map, obstacle, is_stuck) in [
+            (10, &first_map, Some(Obstacle::Memory), false),
+            (14, &first_map, Some(Obstacle::Disk), false),
+            (15, &first_map, Some(Obstacle::Disk), true),
+            (16, &first_map, None, false),
+            (17, &first_map, Some(Obstacle::Disk), false),
+            (22, &second_map, Some(Obstacle::Disk), false),
+            (27, &second_map, Some(Obstacle::Disk), true),
+        ] {
+            let mut status = MoveStatus { map: map.clone(), obstacle, ..MoveStatus::default() };
+            timer.hide_recent(&before, &mut status, Duration::from_secs(second));
+            assert_eq!(status.obstacle.is_some(), is_stuck, "after {second} s");
+            before = status;
+        }
     }
 }

@@ -1,7 +1,7 @@
 //! What operators are told: what would move, why a move is stuck, and that each shard needs its voters.
 
 use likewise_harness::client::{fetch, metric};
-use likewise_harness::growing::Growing;
+use likewise_harness::growing::{Growing, shard};
 use likewise_harness::load::{Load, Outcomes};
 use likewise_harness::node::{Node, ONE_COPY};
 use likewise_harness::site::set_flag;
@@ -76,6 +76,22 @@ fn likes_on_disk_do_not_move_to_nodes_in_memory() {
     cluster.add("b", 1, &["--in-memory"]);
     let refusal = cluster.refusal(&["open", "b"]);
     assert!(refusal.contains("too few ready nodes with a data folder: 0 of 1"), "{refusal}");
+}
+
+#[test]
+fn a_healthy_move_is_never_called_stuck() {
+    let mut cluster = Growing::temporary();
+    cluster.add("0", 3, &[]);
+    fill(&cluster);
+    cluster.add("b", 3, &[]);
+    for change in ["open", "close", "open", "close"] {
+        let output = shard(cluster.node("0-1"), &[change, "b", "--wait"]);
+        assert!(output.status.success(), "{output:?}");
+        assert!(!format!("{output:?}").contains("stuck"), "{output:?}");
+    }
+    for node in cluster.running() {
+        assert_eq!(node.find_log(|line| line.contains("slots can't move")), None);
+    }
 }
 
 #[test]
