@@ -25,6 +25,8 @@ pub struct Facts {
     pub refusal: Option<String>,
     /// The zones that would get a write of the node now.
     pub zones: usize,
+    /// Whether the node is an active voter. Release 0.10.0 does not tell that.
+    pub has_vote: Option<bool>,
     /// Whether posts are moving to or from the node.
     pub is_moving: bool,
     /// Whether the node has served a backup or a follower within [`BACKUP_AGE_MAX`].

@@ -23,10 +23,12 @@ pub fn check(survey: &Survey) -> Report {
     let mut report = Report::default();
     rules::nodes::judge(survey, &mut report);
     rules::clicks::judge(survey, &mut report);
-    rules::failover::judge(survey, &mut report);
     rules::access::judge(survey, &mut report);
     rules::backup::judge(survey, &mut report);
     rules::room::judge(survey, &mut report);
+    // These rules come last, because they look for the cause of a weakness among the other findings.
+    rules::failover::judge(survey, &mut report);
+    report.findings.sort_by_key(|finding| finding.name.question());
     rules::note_silent_members(survey, &mut report);
     report
 }

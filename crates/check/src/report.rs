@@ -31,17 +31,50 @@ pub struct Finding {
     pub problem: String,
     /// What can go wrong.
     pub harm: &'static str,
+    /// What the fault means for the shard of these nodes, if that shard is left without a spare voter or zone.
+    pub(crate) effect: Option<Effect>,
     /// What to do.
     pub remedy: String,
 }
 
+/// What too few voters or zones mean for clients. The worst effect comes last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Effect {
+    NoSpareForQuorum,
+    QuorumFails,
+    NoSpareZone,
+    NoSpareVoter,
+    WritesFail,
+}
+
+impl Effect {
+    pub(crate) const fn text(self) -> &'static str {
+        match self {
+            Self::NoSpareForQuorum => {
+                "The loss of one more voter would stop the requests with the consistency quorum or linearizable."
+            }
+            Self::QuorumFails => "Requests with the consistency quorum or linearizable fail.",
+            Self::NoSpareZone => "The loss of one more zone would stop writes.",
+            Self::NoSpareVoter => "The loss of one more voter would stop writes.",
+            Self::WritesFail => "Writes are refused.",
+        }
+    }
+}
+
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {} {}", self.problem, self.harm, self.remedy)
+        write!(f, "{} {} {}", self.problem, self.harm_and_effect(), self.remedy)
     }
 }
 
 impl Finding {
+    fn harm_and_effect(&self) -> String {
+        match self.effect {
+            Some(effect) => format!("{} {}", self.harm, effect.text()),
+            None => self.harm.to_owned(),
+        }
+    }
+
     /// Whether the log warns of this finding. The other findings are states that have their own lines in the log, or
     /// are normal in a first try.
     #[must_use]
@@ -79,7 +112,7 @@ impl Report {
     #[must_use]
     pub fn copy_warnings(&self) -> Vec<String> {
         use Name::*;
-        // A lost shard lacks zones, and the advice for that would mislead.
+        // A node of a lost shard refuses writes, and only this finding has the remedy.
         if self.has(ShardLost) {
             return self.warnings(&[ShardLost]);
         }
@@ -108,9 +141,9 @@ impl Report {
         let findings = self.findings.into_iter().map(|finding| FindingAnswer {
             name: finding.name.as_str().to_owned(),
             question: finding.name.question().as_str().to_owned(),
+            harm: finding.harm_and_effect(),
             nodes: finding.nodes,
             problem: finding.problem,
-            harm: finding.harm.to_owned(),
             remedy: finding.remedy,
             accepted: false,
         });

@@ -23,12 +23,17 @@ struct Texts {
 impl Report {
     /// Adds a finding about these members, unless there are none. `texts` gets their names, as in "a, b and c".
     fn find(&mut self, name: Name, members: &[&Member], texts: impl FnOnce(&str) -> Texts) {
-        if members.is_empty() {
+        let nodes = members.iter().map(|member| member.name.clone()).collect();
+        self.find_by_names(name, nodes, texts);
+    }
+
+    /// Like [`Self::find`], for nodes that need not be members.
+    fn find_by_names(&mut self, name: Name, nodes: Vec<String>, texts: impl FnOnce(&str) -> Texts) {
+        if nodes.is_empty() {
             return;
         }
-        let Texts { problem, harm, remedy } = texts(&names(members));
-        let nodes = members.iter().map(|member| member.name.clone()).collect();
-        self.findings.push(Finding { name, nodes, problem, harm, remedy });
+        let Texts { problem, harm, remedy } = texts(&listed(nodes.iter().cloned()));
+        self.findings.push(Finding { name, nodes, problem, harm, effect: None, remedy });
     }
 
     /// Sets the answer that holds if the question has no finding.
@@ -37,7 +42,8 @@ impl Report {
     }
 }
 
-/// Takes back the answers that a member without facts could prove wrong. One served backup is enough, whoever is silent.
+/// Takes back the answers that a member without facts could prove wrong. One served backup is enough, whoever is silent,
+/// and a weakness stays a weakness.
 pub(crate) fn note_silent_members(survey: &Survey, report: &mut Report) {
     let silent: Vec<&Member> =
         survey.members.iter().filter(|member| member.facts.is_none()).collect();
@@ -45,7 +51,7 @@ pub(crate) fn note_silent_members(survey: &Survey, report: &mut Report) {
         return;
     }
     for (question, answer) in &mut report.answers {
-        if *question != Question::Backup {
+        if *question != Question::Backup && !report.notes.contains(question) {
             *answer = None;
         }
     }

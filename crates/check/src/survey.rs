@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use likewise_replica::cluster::copies::CopySettings;
+use likewise_replica::cluster::copies::{CopySettings, Storage};
 
 use crate::facts::{Facts, Shared};
 
@@ -14,6 +14,8 @@ use crate::facts::{Facts, Shared};
 pub struct Survey {
     /// The members that have not left, with the node itself. They are sorted by name, so that all nodes word a finding alike.
     pub members: Vec<Member>,
+    /// The names of the nodes that have stopped cleanly, and so are no members any more.
+    pub stopped: Vec<String>,
     /// The shards that own posts. The list is empty if the cluster has no shards.
     pub open_shards: Vec<String>,
     /// The addresses in `--join`, if the node has looked for a peer there for a while, and knows none.
@@ -94,6 +96,14 @@ impl Survey {
         shards.into_iter().map(|(name, members)| Shard { name, members }).collect()
     }
 
+    /// The voters of a shard whose names no member has. A member that is down may not have told its shard.
+    pub(crate) fn missing_voters<'a>(&self, shard: &Shard<'a>) -> Vec<&'a str> {
+        let unplaced = self.members.iter().filter(|member| member.shard.is_none());
+        let known = shard.members.iter().copied().chain(unplaced);
+        let is_missing = |voter: &&str| known.clone().all(|member| member.name != *voter);
+        shard.voters().iter().map(String::as_str).filter(is_missing).collect()
+    }
+
     pub(crate) const fn is_single_node(&self) -> bool {
         self.members.len() == 1
     }
@@ -123,6 +133,17 @@ impl Member {
         self.min_copies() > Some(1)
     }
 
+    /// Whether it is known to store no copies of its peers' writes now.
+    pub(crate) fn stores_no_copies(&self) -> bool {
+        let is_current = self.facts.as_ref().is_none_or(|facts| facts.not_current.is_none());
+        self.is_unreachable || self.is_stalled || !is_current || !self.syncs()
+    }
+
+    /// Whether it syncs each write. A member that has not told its storage counts as syncing.
+    pub(crate) fn syncs(&self) -> bool {
+        self.copies.as_ref().is_none_or(|copies| copies.storage == Storage::SyncedDisk)
+    }
+
     pub(crate) fn digest(&self, setting: Shared) -> Option<u64> {
         self.facts.as_ref()?.setup.digests.get(setting)
     }
@@ -148,6 +169,16 @@ impl<'a> Shard<'a> {
         let lists = group(self.running(), |member| member.voters().filter(|it| !it.is_empty()));
         let commonest = lists.into_iter().min_by_key(|(_, members)| Reverse(members.len()));
         commonest.map(|(voters, _)| voters).unwrap_or_default()
+    }
+
+    /// Whether a running member confirms writes under this name. What a member has not told does not count against it.
+    pub(crate) fn has_vote_of(&self, voter: &str) -> bool {
+        self.running().filter(|member| member.name == voter).any(|member| {
+            let is_active = member.facts.as_ref().is_none_or(|facts| facts.has_vote != Some(false));
+            let has_same_list = member.voters().is_none_or(|list| list == self.voters());
+            let is_durable = member.syncs() || !self.counts_voters();
+            is_active && has_same_list && is_durable && !member.is_stalled
+        })
     }
 
     /// Whether the writes of any running member wait for a majority of the voters.

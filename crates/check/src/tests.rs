@@ -79,8 +79,7 @@ fn each_limit_is_where_the_manual_says() {
 }
 
 #[test]
-fn a_zone_is_no_spare_if_it_is_stalled_or_cut_off_from_one_node() {
-    assert_eq!(found_after(|node| node.is_stalled = true), [NoSpareZone, NoSpareVoter]);
+fn a_zone_is_no_spare_if_it_is_cut_off_from_one_node() {
     assert_eq!(found_after(|node| facts(node).zones = 2), [NoSpareZone]);
 }
 
@@ -131,9 +130,9 @@ fn the_settings_of_a_node_that_is_down_are_not_compared() {
     }
     survey.members[2].copies = Some(CopySettings::default());
     facts(&mut survey.members[2]).setup.expect_nodes = 3;
-    assert_eq!(found(&survey), [CopiesDiffer, NoSyncs, NoSpareZone, PrivateKindsDiffer]);
+    assert_eq!(found(&survey), [CopiesDiffer, NoSyncs, PrivateKindsDiffer]);
     survey.members[2].is_unreachable = true;
-    assert_eq!(found(&survey), [NodeDown, NoSpareZone, NoSpareVoter]);
+    assert_eq!(found(&survey), [NodeDown]);
 }
 
 #[test]
@@ -180,7 +179,7 @@ fn a_node_that_is_down_does_not_hide_the_lack_of_a_backup() {
         node.is_unreachable = true;
         node.facts = None;
     });
-    assert_eq!(findings, [NodeDown, NoSpareZone, NoSpareVoter, NoBackup]);
+    assert_eq!(findings, [NodeDown, NoBackup]);
 }
 
 /// A backup that has just stored all likes.

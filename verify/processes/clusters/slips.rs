@@ -4,6 +4,7 @@
 use std::fs;
 
 use likewise_harness::node::Node;
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use crate::hanging_disk::HangingDisk;
 use site::{Site, set};
@@ -122,14 +123,14 @@ const ACCESS: &[Slip] = &[
 
 const MACHINES: &[Slip] = &[
     Slip {
-        findings: &["node-down", "no-spare-zone", "no-spare-voter"],
-        remedy: "Start last.",
+        findings: &["node-down"],
+        remedy: "Start last with its data folder.",
         make: |site| site.last().kill(),
         mend: |site| site.last().restart(),
     },
     Slip {
-        findings: &["nodes-missing", "no-spare-zone", "no-spare-voter"],
-        remedy: "Start the missing nodes",
+        findings: &["nodes-missing"],
+        remedy: "Start last with its data folder.",
         make: |site| assert!(site.last().stop().success()),
         mend: |site| site.last().restart(),
     },
@@ -239,8 +240,28 @@ fn a_disk_that_hangs_is_found_at_every_node() {
     site.expect_none();
     disk.hang();
     site.succeed(&["like", "p", "ann"]);
-    site.expect(&["not-writable", "no-spare-zone", "no-spare-voter"], "save its likes");
+    site.expect(&["not-writable"], "save its likes");
     disk.resume();
+    site.expect_none();
+}
+
+#[test]
+fn a_voter_that_runs_without_its_vote_does_not_count() {
+    let mut site = Site::start(&[]);
+    // With these nodes, only the number of votes can explain why writes fail, and not the number of zones.
+    site.add("extra-1", None);
+    site.add("extra-2", None);
+    site.expect_none();
+    // An empty voter gets its vote only after it has copied from both other voters.
+    site.nodes[1].kill();
+    site.nodes[2].kill();
+    site.nodes[2].setup.data = site.file("empty").into();
+    site.nodes[2].restart();
+    wait_until("the check counts one vote", TIMEOUT, || {
+        let report = site.run(&site.nodes[0], &["check", "--json"]).stdout;
+        check(report.contains("Reads fail there, or may be old. Writes are refused."), || report)
+    });
+    site.nodes[1].restart();
     site.expect_none();
 }
 
@@ -252,7 +273,7 @@ fn a_shard_whose_voters_return_empty_is_a_finding_until_it_is_opened() {
         fs::remove_dir_all(&node.setup.data).unwrap();
         node.restart();
     }
-    site.expect(&["shard-lost", "no-spare-zone"], "`likewise shard open b --empty`");
+    site.expect(&["shard-lost"], "`likewise shard open b --empty`");
     site.succeed(&["shard", "open", "b", "--empty"]);
     site.expect_none();
 }
@@ -271,7 +292,9 @@ fn a_node_with_another_key_is_told_why_it_finds_no_peer() {
         warning.contains(&site.nodes[0].address) && warning.contains("the same cluster key"),
         "{warning}"
     );
-    site.expect(&["nodes-missing", "no-spare-zone", "no-spare-voter"], "the same cluster key");
+    site.expect(&["nodes-missing"], "If last already runs");
+    let report = site.run(&site.nodes[0], &["check", "--json"]).stdout;
+    assert!(report.contains("the same --cluster-key-file"), "{report}");
     site.nodes.push(last);
     site.restart_last("--cluster-key-file", Some(&site.file("key")));
     site.expect_none();

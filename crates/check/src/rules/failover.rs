@@ -4,8 +4,10 @@ use likewise_api::check::names::{Name, Question};
 use likewise_replica::cluster::copies::count_zones;
 
 use super::Texts;
-use crate::report::Report;
+use crate::report::{Effect, Report};
 use crate::survey::{Member, Shard, Survey, group};
+
+mod causes;
 
 /// The `--expect-nodes` that a larger shard needs at least, unless its writes wait for voters.
 const EXPECTED_NODES: usize = 3;
@@ -15,13 +17,15 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     for shard in &shards {
         match common_zone(shard) {
             Some(zone) => find_one_zone(shard, zone, report),
-            None => find_no_spare_zone(shard, report),
+            None => find_no_spare_zone(shard, survey, report),
         }
         find_no_spare_voter(shard, report);
         find_too_few_expected(shard, report);
     }
     find_missing_zones(survey, report);
-    let weakness = if survey.is_single_node() {
+    let weakness = if report.findings.iter().any(|finding| finding.effect.is_some()) {
+        Some("No, not until all nodes work again.")
+    } else if survey.is_single_node() {
         Some("No, there is only one node.")
     } else {
         shards.iter().any(|shard| shard.running().count() < 2).then_some("Not in every shard.")
@@ -51,7 +55,7 @@ fn find_one_zone(shard: &Shard<'_>, zone: &str, report: &mut Report) {
     });
 }
 
-fn find_no_spare_zone(shard: &Shard<'_>, report: &mut Report) {
+fn find_no_spare_zone(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
     let wanted = shard.min_copies();
     let zones = usable_zones(shard, wanted);
     if zones >= wanted
@@ -62,17 +66,25 @@ fn find_no_spare_zone(shard: &Shard<'_>, report: &mut Report) {
     if wanted == 1 || zones > wanted {
         return;
     }
-    let (reached, harm) = if zones == wanted {
-        (format!("the {wanted}"), "The loss of one more zone would stop writes.")
+    let (reached, effect) = if zones == wanted {
+        (format!("the {wanted}"), Effect::NoSpareZone)
     } else {
-        (format!("{zones} of the {wanted}"), "Writes are refused.")
+        (format!("{zones} of the {wanted}"), Effect::WritesFail)
     };
+    let faulty = shard.members.iter().filter(|member| member.stores_no_copies());
+    let mut absent: Vec<&str> = faulty.map(|member| member.name.as_str()).collect();
+    absent.extend(survey.missing_voters(shard));
+    let unexplained = report.add_to_causes(&absent, effect);
+    // Whether the settings leave a spare zone shows only when all nodes work.
+    if !absent.is_empty() && unexplained.is_empty() {
+        return;
+    }
     report.find(Name::NoSpareZone, &shard.members, |nodes| Texts {
         problem: format!(
             "{} ({nodes}) can use only {reached} zones that min-copies asks for.",
             shard.subject()
         ),
-        harm,
+        harm: effect.text(),
         remedy: "Start, reconnect or repair the unhealthy nodes. Three nodes need three different values of \
                  --zone, or none, and no --min-copies above 2.".to_owned(),
     });
@@ -135,29 +147,40 @@ fn find_missing_zones(survey: &Survey, report: &mut Report) {
 
 fn find_no_spare_voter(shard: &Shard<'_>, report: &mut Report) {
     let voters = shard.voters();
-    let storing = shard.running().filter(|member| !member.is_stalled);
-    let is_storing = |voter: &&String| storing.clone().any(|member| member.name == **voter);
-    let usable = voters.iter().filter(is_storing).count();
+    let absent: Vec<&str> =
+        voters.iter().map(String::as_str).filter(|voter| !shard.has_vote_of(voter)).collect();
+    let votes = voters.len() - absent.len();
     let majority = voters.len() / 2 + 1;
     let is_alone = matches!(shard.members[..], [member] if voters == [member.name.as_str()]);
-    if voters.is_empty() || is_alone || usable > majority {
+    if voters.is_empty() || is_alone || votes > majority {
         return;
     }
-    report.find(Name::NoSpareVoter, &shard.running().collect::<Vec<_>>(), |nodes| Texts {
-        problem: format!(
-            "{} ({nodes}) can use {usable} of the voters {}, and a majority is {majority}.",
-            shard.subject(),
-            voters.join(",")
-        ),
-        harm: match (shard.counts_voters(), usable == majority) {
-            (true, true) => "The loss of one more voter would stop writes.",
-            (true, false) => "Writes are refused.",
-            (false, true) => {
-                "The loss of one more voter would stop the requests with the consistency quorum or linearizable."
-            }
-            (false, false) => "Requests with the consistency quorum or linearizable fail.",
-        },
-        remedy: "Start, reconnect or repair all voters. --voters must have the names of at least three nodes. Other nodes \
-                 can't stand in for a voter.".to_owned(),
-    });
+    let effect = match (shard.counts_voters(), votes == majority) {
+        (true, true) => Effect::NoSpareVoter,
+        (true, false) => Effect::WritesFail,
+        (false, true) => Effect::NoSpareForQuorum,
+        (false, false) => Effect::QuorumFails,
+    };
+    if absent.is_empty() {
+        return report.find(Name::NoSpareVoter, &shard.running().collect::<Vec<_>>(), |nodes| Texts {
+            problem: format!(
+                "{} ({nodes}) has only the voters {}, and a majority is {majority}.",
+                shard.subject(),
+                voters.join(",")
+            ),
+            harm: effect.text(),
+            remedy: "Name at least three nodes in --voters (see docs/operating/voters.md#changing-the-list). Other nodes \
+                     can't stand in for a voter.".to_owned(),
+        });
+    }
+    for voter in report.add_to_causes(&absent, effect) {
+        report.find_by_names(Name::NoSpareVoter, vec![voter.to_owned()], |name| Texts {
+            problem: format!("The voter {name} runs without a vote."),
+            harm: effect.text(),
+            remedy: format!(
+                "Keep all voters running until {name} has copied their likes. If {name} stays without a vote, see \
+                 docs/operating/alerts.md#too-few-voters-answer."
+            ),
+        });
+    }
 }

@@ -1,7 +1,7 @@
 //! Are all nodes healthy?
 
 use likewise_api::check::names::{Name, Question};
-use likewise_api::wording::{counted, listed};
+use likewise_api::wording::counted;
 
 use super::{Texts, safe_restart, values_on};
 use crate::facts::Facts;
@@ -54,6 +54,9 @@ fn find_unreachable(survey: &Survey, report: &mut Report) {
         let has_posts =
             member.shard.as_ref().is_some_and(|shard| survey.open_shards.contains(shard));
         let is_shard_lost = has_posts && survey.running().all(|other| other.shard != member.shard);
+        let is_listed = |other: &Member| other.voters().is_some_and(|it| it.contains(&member.name));
+        let has_successor = survey.running().any(|other| other.name == member.name);
+        let is_voter = survey.running().any(is_listed) && !has_successor;
         report.find(Name::NodeDown, &[member], |nodes| Texts {
             problem: format!("{nodes} is down, or can't be reached.{cause}"),
             harm: if is_shard_lost {
@@ -61,14 +64,26 @@ fn find_unreachable(survey: &Survey, report: &mut Report) {
             } else {
                 "The node does not serve clients, or store copies of new likes."
             },
-            remedy: format!(
-                "Start {nodes}. If it runs, {CHECK_NETWORK}. Keep its data folder, which may have the only copy of some \
-                 likes. If its disk is lost, replace the disk (see docs/operating/alerts.md#a-node-is-down). Run \
-                 `likewise forget {}` only if the disk is lost and no node will take its place.",
-                member.id
-            ),
+            remedy: if is_voter {
+                start_voter(nodes)
+            } else {
+                format!(
+                    "Start {nodes}. If it runs, {CHECK_NETWORK}. Keep its data folder, which may have the only copy of \
+                     some likes. If its disk is lost, replace the disk (see docs/operating/alerts.md#a-node-is-down). Run \
+                     `likewise forget {}` only if the disk is lost and no node will take its place.",
+                    member.id
+                )
+            },
         });
     }
+}
+
+/// The remedy for a voter that has stopped or crashed. No other node can take its place.
+fn start_voter(name: &str) -> String {
+    format!(
+        "Start {name} with its data folder. If {name} already runs or can't start, see \
+         docs/operating/alerts.md#a-node-is-down."
+    )
 }
 
 /// A node that has stopped cleanly is no member any more, so only `--voters` or `--expect-nodes` shows that it is missing.
@@ -79,14 +94,16 @@ fn find_missing(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
             nodes: Vec::new(),
             problem: format!("{} has posts, but no node.{}", shard.subject(), likely_cause(survey)),
             harm: "Clients can't read or like these posts.",
+            effect: None,
             remedy: "Start the nodes of the shard with their data folders.".to_owned(),
         });
     }
     if !survey.silent_seeds.is_empty() {
         return;
     }
-    if shard.counts_voters() {
-        return find_missing_voters(shard, survey, report);
+    let missing_voters = survey.missing_voters(shard);
+    if shard.counts_voters() || !missing_voters.is_empty() {
+        return find_missing_voters(&missing_voters, shard, survey, report);
     }
     let expected = shard.running().filter_map(Member::expect_nodes).max().unwrap_or(0);
     if shard.members.len() >= expected {
@@ -106,24 +123,21 @@ fn find_missing(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
     });
 }
 
-fn find_missing_voters(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
-    // A member that is down has its own finding, and may not have told its shard.
-    let unplaced = survey.members.iter().filter(|member| member.shard.is_none());
-    let known = shard.members.iter().copied().chain(unplaced);
-    let is_missing = |voter: &&String| known.clone().all(|member| member.name != **voter);
-    let missing: Vec<String> = shard.voters().iter().filter(is_missing).cloned().collect();
-    if missing.is_empty() {
-        return;
+fn find_missing_voters(voters: &[&str], shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
+    let harm = "A voter confirms no writes while it is away.";
+    let (stopped, unknown): (Vec<String>, Vec<String>) =
+        voters.iter().map(ToString::to_string).partition(|voter| survey.stopped.contains(voter));
+    for voter in stopped {
+        report.find_by_names(Name::NodesMissing, vec![voter], |name| Texts {
+            problem: format!("The voter {name} has stopped.{}", likely_cause(survey)),
+            harm,
+            remedy: start_voter(name),
+        });
     }
-    report.find(Name::NodesMissing, &shard.members, |nodes| Texts {
-        problem: format!(
-            "{} ({nodes}) lacks {} of --voters: {}.{}",
-            shard.subject(),
-            counted(missing.len() as u64, "node"),
-            listed(missing.into_iter()),
-            likely_cause(survey)
-        ),
-        harm: "A new cluster, and a voter that has lost its disk, serve no likes until the missing voters are there.",
+    let noun = if unknown.len() == 1 { "voter" } else { "voters" };
+    report.find_by_names(Name::NodesMissing, unknown, |names| Texts {
+        problem: format!("{} lacks the {noun} {names}.{}", shard.subject(), likely_cause(survey)),
+        harm,
         remedy: format!(
             "Start the missing nodes with these names, and with --join. If they run, compare their --name with --voters, and \
              {CHECK_NETWORK}."

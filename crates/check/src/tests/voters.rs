@@ -1,6 +1,7 @@
 //! The findings about voters, and those that voters make needless.
 
 use likewise_api::check::names::Name::{self, *};
+use likewise_replica::cluster::copies::Storage;
 
 use super::{cluster, facts, found, set_voters};
 use crate::check;
@@ -87,7 +88,7 @@ fn the_running_voters_must_be_a_majority_with_one_to_spare() {
         ("n0", vec![NoSpareVoter]),
         ("n0,n1", vec![NoSpareVoter]),
         ("n0,n1,n2,n3,n4", vec![NodesMissing]),
-        ("n0,n1,typo", vec![NodesMissing, NoSpareVoter]),
+        ("n0,n1,typo", vec![NodesMissing]),
     ] {
         assert_eq!(found(&with_copies(4, 2, voters)), expected, "{voters}");
     }
@@ -95,9 +96,86 @@ fn the_running_voters_must_be_a_majority_with_one_to_spare() {
     survey.members[5].is_unreachable = true;
     assert_eq!(found(&survey), [NodeDown]);
     survey.members[2].is_unreachable = true;
-    assert_says(&survey, NoSpareVoter, "one more voter would stop writes");
+    assert_says(&survey, NodeDown, "one more voter would stop writes");
     survey.members[1].is_unreachable = true;
-    assert_says(&survey, NoSpareVoter, "Writes are refused");
+    assert_says(&survey, NodeDown, "Writes are refused");
+}
+
+/// Stops the voter n2 cleanly.
+fn stop_voter(survey: &mut Survey) {
+    let stopped = survey.members.remove(2);
+    survey.stopped.push(stopped.name);
+}
+
+#[test]
+fn one_fault_of_a_voter_gives_one_finding_that_names_the_voter() {
+    type Fault = fn(&mut Survey);
+    let faults: [(Fault, Name, &str); 7] = [
+        (stop_voter, NodesMissing, "The voter n2 has stopped."),
+        (
+            |survey| survey.members.retain(|member| member.name != "n2"),
+            NodesMissing,
+            "lacks the voter n2.",
+        ),
+        (|survey| survey.members[2].is_unreachable = true, NodeDown, "Start n2 with its data"),
+        (
+            |survey| facts(&mut survey.members[2]).has_vote = Some(false),
+            NoSpareVoter,
+            "n2 runs without a vote",
+        ),
+        (
+            |survey| {
+                facts(&mut survey.members[2]).has_vote = Some(false);
+                facts(&mut survey.members[2]).not_current = Some("joining".to_owned());
+            },
+            NotCurrent,
+            "n2 is joining",
+        ),
+        (
+            |survey| {
+                survey.members[2].is_stalled = true;
+                facts(&mut survey.members[2]).memory_percent = Some(100);
+            },
+            MemoryLow,
+            "is used on n2",
+        ),
+        (
+            |survey| survey.members[2].copies.as_mut().unwrap().storage = Storage::Disk,
+            NoSyncs,
+            "Restart n2 with --durability",
+        ),
+    ];
+    for (fault, name, words) in faults {
+        for mut survey in [cluster(3), cluster(5), two_shards()] {
+            fault(&mut survey);
+            assert_eq!(found(&survey), [name], "{words}");
+            assert_says(&survey, name, words);
+            assert!(check(&survey).copy_warnings().is_empty(), "{words}");
+            let answer = check(&survey).into_answer(String::new(), String::new());
+            assert_eq!(answer.findings[0].nodes, ["n2"]);
+            let harm = &answer.findings[0].harm;
+            assert!(harm.ends_with("The loss of one more voter would stop writes."), "{harm}");
+            let failover = answer.questions.iter().find(|it| it.name == "failover").unwrap();
+            assert!(!failover.answer.starts_with("Yes"), "{words}");
+        }
+    }
+}
+
+#[test]
+fn the_fault_of_one_voter_does_not_hide_that_another_has_no_vote() {
+    let mut survey = cluster(3);
+    stop_voter(&mut survey);
+    facts(&mut survey.members[1]).has_vote = Some(false);
+    assert_eq!(found(&survey), [NodesMissing, NoSpareVoter]);
+    assert_says(&survey, NoSpareVoter, "n1 runs without a vote. Writes are refused.");
+}
+
+#[test]
+fn a_name_has_its_vote_while_one_of_two_nodes_with_that_name_votes() {
+    let mut survey = cluster(4);
+    survey.members[3].name = "n2".to_owned();
+    facts(&mut survey.members[2]).has_vote = Some(false);
+    assert_eq!(found(&survey), [SameName]);
 }
 
 #[test]
@@ -108,8 +186,9 @@ fn each_shard_has_its_own_voters() {
     assert_eq!(found(&survey), [VotersDiffer]);
     assert_says(&survey, VotersDiffer, "n3,n4,n6 on n5");
     set_voters(&mut survey.members[3..], "n0,n1,n2");
-    assert_eq!(found(&survey), [NodesMissing, NoSpareVoter]);
-    assert_says(&survey, NoSpareVoter, "Shard b (n3, n4 and n5) can use 0 of");
+    assert_eq!(found(&survey), [NodesMissing]);
+    assert_says(&survey, NodesMissing, "Shard b lacks the voters n0, n1 and n2.");
+    assert_says(&survey, NodesMissing, "Writes are refused.");
 }
 
 #[test]

@@ -11,6 +11,7 @@ use likewise_replica::cluster::health::Health;
 use likewise_replica::cluster::member::NodeId;
 use likewise_replica::membership::MemberState;
 use likewise_replica::request::memory::Memory;
+use likewise_replica::voters::VoterStatus;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
@@ -121,6 +122,7 @@ impl Shared {
             not_writable: node.disk_problem(),
             refusal: self.refusal().map(str::to_owned),
             zones: node.copy_status().reachable,
+            has_vote: node.quorum().map(|quorum| quorum.status == Some(VoterStatus::Active)),
             is_moving: node.move_status().is_moving(),
             has_served_backup: backup_served.is_some_and(|at| at.elapsed() < BACKUP_AGE_MAX),
             memory_percent,

@@ -7,6 +7,7 @@ use likewise_check::report::Report;
 use likewise_check::survey::{Member, Survey};
 use likewise_replica::limits::JOIN_TIMEOUT;
 use likewise_replica::membership::MemberState;
+use likewise_replica::request::majority::ReplyStatus;
 use parking_lot::Mutex;
 
 use super::{Cluster, MemberView};
@@ -41,8 +42,10 @@ impl Cluster {
     pub fn check(&self) -> Report {
         let views = self.members();
         let has_searched_in_vain = views.len() == 1 && self.0.began.elapsed() >= JOIN_TIMEOUT;
-        let staying = views.into_iter().filter(|view| view.state != MemberState::Left);
-        let mut members: Vec<Member> = staying.map(|view| self.describe(view)).collect();
+        let (left, staying): (Vec<MemberView>, Vec<MemberView>) =
+            views.into_iter().partition(|view| view.state == MemberState::Left);
+        let mut members: Vec<Member> =
+            staying.into_iter().map(|view| self.describe(view)).collect();
         members.sort_by(|one, other| (&one.name, &one.id).cmp(&(&other.name, &other.id)));
         let open_shards = self.shards().into_iter().filter(|shard| shard.slots > 0);
         let contacts = &self.0.contacts;
@@ -50,6 +53,7 @@ impl Cluster {
             if has_searched_in_vain { contacts.other_seeds.lock().clone() } else { Vec::new() };
         likewise_check::check(&Survey {
             members,
+            stopped: left.iter().map(verdict::name).collect(),
             open_shards: open_shards.map(|shard| shard.name).collect(),
             silent_seeds,
             failed_contact: contacts.recent_failure(),
@@ -64,12 +68,16 @@ impl Cluster {
         let is_unreachable = view.state == MemberState::Down
             || view.sync == Some(SyncState::Unreachable)
             || has_lost_links;
-        let (facts, clock_lead) = if view.is_self {
+        let (mut facts, clock_lead) = if view.is_self {
             (self.0.own_facts(), Some(0))
         } else {
             let told = self.0.facts.of_peer(view.node);
             told.filter(|_| !is_unreachable && view.link.is_some()).unzip()
         };
+        // A voter of release 0.10.0 does not tell whether it has its vote.
+        if let Some(facts) = facts.as_mut().filter(|facts| facts.has_vote.is_none()) {
+            facts.has_vote = self.sees_vote_of(&view);
+        }
         Member {
             name: verdict::name(&view),
             id: view.node.to_string(),
@@ -83,5 +91,13 @@ impl Cluster {
             facts,
             clock_lead,
         }
+    }
+
+    /// Whether a member has its vote, as this node sees it. `None` unless the member is a voter of this node's shard.
+    fn sees_vote_of(&self, view: &MemberView) -> Option<bool> {
+        let peer = &view.link.as_ref()?.peer;
+        let quorum = self.0.node.quorum().filter(|_| peer.shard == self.0.me.shard)?;
+        let (_, status) = quorum.voters.iter().find(|(name, _)| *name == peer.name)?;
+        Some(*status != ReplyStatus::Syncing)
     }
 }

@@ -279,6 +279,8 @@ impl EventLoop {
 
     /// Publishes the state of the replica to the [`Node`] handles, and wakes callers of [`Node::flushed`].
     fn publish_state(&mut self, now: Duration) {
+        // The view comes first, because a change of the health wakes a task that tells the peers this node's voter status.
+        self.publish_view(now);
         let shared = &self.node.0;
         shared.pace.set_clicks_until(self.replica.clicks_until());
         let decided = Decided::by(&self.replica);
@@ -299,6 +301,10 @@ impl EventLoop {
                 let _ = done.send(());
             }
         }
+    }
+
+    /// Publishes the [`ClusterView`], if that is due.
+    fn publish_view(&mut self, now: Duration) {
         let voter_status = self.replica.voter_status();
         // A new voter status is published at once: a client whose quorum request succeeded must not then read that
         // there is no quorum.
@@ -318,7 +324,7 @@ impl EventLoop {
                 self.turn = turn;
                 writer.set_turn(turn);
             }
-            *shared.cluster.lock() = ClusterView {
+            *self.node.0.cluster.lock() = ClusterView {
                 peers,
                 missing: self.replica.missing(),
                 repair: self.replica.repair_metrics(),
