@@ -12,6 +12,7 @@ use crate::cluster::MemberView;
 use crate::cluster::ShardView;
 
 mod sharded;
+mod voters;
 
 /// How long it may take until there are links in both directions with a member that has just appeared.
 const LINK_TIME: Duration = Duration::from_secs(5);

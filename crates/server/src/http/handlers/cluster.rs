@@ -114,10 +114,10 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     let state = api.node.state();
     let members = api.cluster.members();
     let shards = api.cluster.shards();
-    let verdict = Verdict::of(&members, &shards);
+    let quorum = api.node.quorum();
+    let verdict = Verdict::with_voters(&members, &shards, quorum.as_ref());
     let report = api.cluster.check();
     let members: Vec<_> = members.into_iter().map(member_answer).collect();
-    let quorum = api.node.quorum();
     let is_of_other =
         |member: &MemberAnswer<'_>| member.shard.is_some() && member.shard != members[0].shard;
     let mut alive = members.iter().filter(|member| member.state == "alive" && !is_of_other(member));
