@@ -27,15 +27,20 @@ function labelOf({ state, note }) {
 /** Shows the parts of a text between backticks as code. @param {string} text */
 export const withCode = (text) => text.split("`").map((part, place) => (place % 2 ? h("code", { text: part }) : part));
 
+/** The questions whose findings show only a headline until the user unfolds them. The top of the page has the main fault. */
+const FOLDED = ["nodes", "failover"];
+
 /** @param {Finding} finding */
-function describe({ name, problem, harm, remedy }) {
-  // A problem may go on after a colon with its cause, which is often a long error of the system.
-  const [headline, ...causes] = problem.split(": ");
-  const cause = causes.join(": ");
-  return h("div", { class: "finding" },
-    h("p", {}, h("strong", {}, ...withCode(cause ? `${headline}.` : headline)), ` ${harm}`),
-    cause && h("p", { class: "cause" }, "Details: ", ...withCode(cause)),
-    h("p", {}, ...withCode(remedy), " ", h("code", { class: "muted", text: `(${name})` })));
+function describe({ name, question, problem, harm, remedy }) {
+  // A problem may go on with its cause, which is often a long error of the system.
+  const [, first, cause] = problem.match(/^(.+?)[.:] (.+)$/s) ?? [];
+  const headline = h("strong", {}, ...withCode(cause ? `${first}.` : problem));
+  const details = [
+    cause ? h("p", { class: "cause" }, "Details: ", ...withCode(cause)) : "",
+    h("p", {}, ...withCode(remedy), " ", h("code", { class: "muted", text: `(${name})` })),
+  ];
+  if (!FOLDED.includes(question)) return h("div", { class: "finding" }, h("p", {}, headline, ` ${harm}`), ...details);
+  return h("details", { class: "finding", "data-finding": name }, h("summary", {}, headline), h("p", { text: harm }), ...details);
 }
 
 /** @type {(question: Question, report: Report) => Element} */
@@ -61,7 +66,9 @@ function show(report, note) {
   if (JSON.stringify(report) === shown) return;
   shown = JSON.stringify(report);
   const rows = report.questions.map((question) => row(question, report));
+  const opened = [...find("check").querySelectorAll("details[open]")].map((finding) => finding.getAttribute("data-finding"));
   find("check").replaceChildren(...rows);
+  for (const finding of find("check").querySelectorAll("details")) finding.open = opened.includes(finding.getAttribute("data-finding"));
   find("backup").replaceChildren(...rows.filter((row) => row.matches("[data-question=backup]")));
 }
 

@@ -5,7 +5,7 @@ import { watchSetup, withCode } from "./check.js";
 import { connection, labelSample } from "../shared/connection.js";
 import { byId, find, h, list, mark, say } from "../shared/dom.js";
 import { age, count, counted, dayAndTime, time } from "../shared/format.js";
-import { isDemo, isSingle, lacksMajority, loadMetrics, lookOf, verdictOf, verdictOfFailure, warningsOf } from "../shared/health.js";
+import { isDemo, isSingle, loadMetrics, lookOf, verdictOf, verdictOfFailure, votesOf, warningsOf } from "../shared/health.js";
 import { loadTiles } from "./load.js";
 import { lag, nameOf, standing } from "../shared/member.js";
 import { poll } from "../shared/poll.js";
@@ -72,9 +72,9 @@ function showFacts(cluster) {
   const facts = [`Likewise ${version ?? ""}`, `${cluster.node} has been up for ${age(uptime ?? 0)}`];
   say(byId("digest"), cluster.digest);
   if (cluster.voters.length) {
-    const active = cluster.voters.filter((voter) => voter.state === "active").length;
-    const online = `${active} of ${cluster.voters.length} voters online`;
-    facts.push(lacksMajority(cluster) ? `${online}. No majority (${cluster.majority} needed).` : online);
+    const votes = votesOf(cluster);
+    const active = `${votes} of ${cluster.voters.length} voters active`;
+    facts.push(votes < (cluster.majority ?? 0) ? `${active}. No majority (${cluster.majority} needed).` : active);
   }
   if (cluster.copies.min > 1) facts.push(`${cluster.copies.min} copies, ${counted(cluster.copies.zones, "zone")} reachable`);
   say(byId("facts"), facts.join(" · "));

@@ -29,17 +29,14 @@ export const isDemo = ({ cluster }) => cluster === "likewise-demo" || cluster ==
 /** @param {Cluster} cluster */
 export const isSingle = ({ members, shards }) => members.length === 1 && !shards;
 
-/**
- * Whether fewer voters are online than a majority.
- * @param {Cluster} cluster
- */
-export const lacksMajority = ({ voters, majority }) => voters.length > 0 && voters.filter(({ state }) => state === "active").length < (majority ?? 0);
+/** The number of voters that have their vote. A voter can run without one. @param {Cluster} cluster */
+export const votesOf = ({ voters }) => voters.filter(({ state }) => state === "active").length;
 
 /** "bad" only while new likes fail. Otherwise "good", "warn", or "" while the members have not reported. @param {Cluster} cluster */
 export function lookOf(cluster) {
-  const { outage, sync, members } = cluster;
+  const { outage, sync, members, voters } = cluster;
   if (outage) return "bad";
-  return sync === "unreachable" || members.some(isSick) || lacksMajority(cluster) ? "warn" : KINDS[sync];
+  return sync === "unreachable" || members.some(isSick) || votesOf(cluster) < voters.length ? "warn" : KINDS[sync];
 }
 
 /** The most important fact about the server. @param {Cluster} cluster */

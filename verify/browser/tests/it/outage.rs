@@ -78,6 +78,7 @@ fn a_finding_has_a_short_headline_above_its_raw_error() {
     browse("a_finding_has_a_short_headline_above_its_raw_error", start, |browser, site| {
         std::fs::remove_dir_all(&site.nodes[0].setup.data).unwrap();
         browser.open(&site.page("server.html"));
+        browser.click("[data-question=nodes] summary");
         browser.wait_for_text("[data-question=nodes] .cause", "was deleted");
         let headline = browser.text("[data-question=nodes] strong").unwrap();
         assert_eq!(headline, "node-1 can't store likes.");

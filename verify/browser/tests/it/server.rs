@@ -119,6 +119,36 @@ fn the_server_page_shows_members_that_leave_and_fail() {
 }
 
 #[test]
+fn a_stopped_voter_gives_one_sentence_and_one_folded_finding() {
+    let name = "a_stopped_voter_gives_one_sentence_and_one_folded_finding";
+    let start = || Site::start(3, &[]);
+    browse(name, start, |browser, site| {
+        site.nodes[2].stop();
+        browser.open(&site.page(PAGE));
+        browser.wait_for_text("[data-question=nodes] summary", "The voter node-3 has stopped.");
+        browser.wait_for_text(&at("verdict"), "node-3 has stopped");
+        let sentence =
+            "The voter node-3 has stopped, so the loss of one more voter would stop writes.";
+        assert_eq!(browser.text("#status .sentence").unwrap(), sentence);
+        assert_eq!(browser.attribute("#status", "class").unwrap(), "panel warn");
+        assert_eq!(browser.text(&at("copies")).unwrap(), "", "a banner is shown");
+        let findings = browser.attributes("[data-finding]", "data-finding").unwrap();
+        assert_eq!(findings, ["nodes-missing"]);
+        assert!(
+            !browser.text("#setup").unwrap().contains("Start node-3"),
+            "the remedy is unfolded"
+        );
+        accessibility::check(browser, "the server with a stopped voter");
+        screenshots::take(browser, "stopped-voter");
+
+        browser.click("[data-question=nodes] summary");
+        browser.wait_for_text("[data-question=nodes]", "Start node-3 with its data folder.");
+        site.nodes[2].restart();
+        browser.wait_for_text(&at("verdict"), "All 3 nodes are in sync.");
+    });
+}
+
+#[test]
 fn the_server_page_groups_members_by_shard() {
     browse(
         "the_server_page_groups_members_by_shard",
