@@ -4,7 +4,7 @@ rule_files: [../helm/likewise/files/alerts.yml]
 evaluation_interval: 15s
 
 tests:
-  - name: a stopped node is reported after a minute, and no other one
+  - name: a node without peers is reported after a minute, and no other target
     interval: 15s
     input_series:
       - {series: 'up{job="likewise", instance="a:8080"}', values: "1x8 0x12"}
@@ -12,7 +12,7 @@ tests:
       - {series: 'up{job="other", instance="c:80"}', values: "0x20"}
       # A job may have any name.
       - {series: 'up{job="shop", instance="d:8080"}', values: "1x8 0x12"}
-      - {series: 'likewise_ready{job="shop", instance="d:8080"}', values: "1x8 _x12"}
+      - {series: 'likewise_ready{job="shop", instance="d:8080"}', values: "1x8 stale"}
     alert_rule_test:
       - {eval_time: 2m45s, alertname: LikewiseNodeDown, exp_alerts: []}
       - eval_time: 4m
@@ -53,7 +53,7 @@ tests:
                 nodes of the shard. Leave running nodes running, and check the network to them. Start the others with
                 their own data folders. See docs/operating/alerts.md#a-shard-cant-be-reached
 
-  - name: too few zones are critical, no spare zone is a warning, and a restart is neither
+  - name: too few zones are critical, and just enough zones are not
     interval: 1m
     input_series:
       - {series: 'likewise_copies_min{job="likewise", instance="cut:8080"}', values: "2x20"}
@@ -62,8 +62,6 @@ tests:
       - {series: 'likewise_writable{job="likewise", instance="cut:8080"}', values: "1x20"}
       - {series: 'likewise_copies_min{job="likewise", instance="rest:8080"}', values: "2x20"}
       - {series: 'likewise_copies_zones{job="likewise", instance="rest:8080"}', values: "3 3 2x18"}
-      - {series: 'likewise_copies_min{job="likewise", instance="well:8080"}', values: "2x20"}
-      - {series: 'likewise_copies_zones{job="likewise", instance="well:8080"}', values: "3x11 2x3 3x4"}
     alert_rule_test:
       - {eval_time: 2m15s, alertname: LikewiseTooFewCopies, exp_alerts: []}
       - {eval_time: 15m, alertname: LikewiseNodeNotReady, exp_alerts: []}
@@ -77,35 +75,6 @@ tests:
                 No acknowledged like is lost. Bring back the nodes that `likewise members` shows as down, unreachable or
                 behind. Keep all data folders, and don't lower min-copies. See
                 docs/operating/alerts.md#writes-lack-copies
-      - eval_time: 15m
-        alertname: LikewiseNoSpareZone
-        exp_alerts:
-          - exp_labels: {severity: warning, job: likewise, instance: "rest:8080"}
-            exp_annotations:
-              summary: rest:8080 will refuse writes if it loses one more of its 2 zones
-              description: >-
-                Don't restart a healthy node now. Bring back the nodes that `likewise members` shows as down,
-                unreachable or behind. If all nodes are well, correct the settings that `likewise check` names. See
-                docs/operating/alerts.md#writes-lack-copies
-
-  - name: different settings for copies are one alert, once a rolling restart would have ended
-    interval: 1m
-    input_series:
-      - {series: 'likewise_copies_min{job="likewise", instance="a:8080"}', values: "2x40"}
-      - {series: 'likewise_copies_min{job="likewise", instance="b:8080"}', values: "1x40"}
-      - {series: 'likewise_copies_settings_differ{job="likewise", instance="a:8080"}', values: "1x40"}
-      - {series: 'likewise_copies_settings_differ{job="likewise", instance="b:8080"}', values: "1x40"}
-    alert_rule_test:
-      - {eval_time: 20m, alertname: LikewiseCopySettingsDiffer, exp_alerts: []}
-      - eval_time: 35m
-        alertname: LikewiseCopySettingsDiffer
-        exp_alerts:
-          - exp_labels: {severity: warning, job: likewise}
-            exp_annotations:
-              summary: "nodes have different settings for copies; nodes that report it: 2"
-              description: >-
-                Some acknowledged likes may have fewer copies than you expect. `likewise members` shows the settings
-                of each node. Restart those that differ. See docs/operating/voters.md#adding-voters-to-a-running-cluster
 
   - name: a cluster with one copy has no alert about copies
     interval: 1m
@@ -114,11 +83,8 @@ tests:
       - {series: 'likewise_copies_zones{job="likewise", instance="alone:8080"}', values: "1x40"}
       - {series: 'likewise_copies_min{job="likewise", instance="memory:8080"}', values: "1x40"}
       - {series: 'likewise_copies_zones{job="likewise", instance="memory:8080"}', values: "0x40"}
-      - {series: 'likewise_copies_settings_differ{job="likewise", instance="memory:8080"}', values: "1x40"}
     alert_rule_test:
       - {eval_time: 35m, alertname: LikewiseTooFewCopies, exp_alerts: []}
-      - {eval_time: 35m, alertname: LikewiseNoSpareZone, exp_alerts: []}
-      - {eval_time: 35m, alertname: LikewiseCopySettingsDiffer, exp_alerts: []}
 
   - name: less than a majority of the voters is critical, one missing voter is not
     interval: 15s
@@ -138,39 +104,6 @@ tests:
                 writes go on. `likewise members` shows which voters are missing. Start or reconnect them with their
                 data folders, and don't shorten the list of voters. See docs/operating/alerts.md#too-few-voters-answer
 
-  - name: among ten nodes, one missing voter is a warning and two are critical, each with one alert
-    interval: 1m
-    input_series:
-      - {series: 'likewise_votes_voters_askable{job="likewise", instance="one-down"}', values: "2x20"}
-      - {series: 'likewise_votes_majority{job="likewise", instance="one-down"}', values: "2x20"}
-      - {series: 'likewise_copies_min{job="likewise", instance="one-down"}', values: "2x20"}
-      - {series: 'likewise_copies_zones{job="likewise", instance="one-down"}', values: "9x20"}
-      - {series: 'likewise_votes_voters_askable{job="likewise", instance="two-down"}', values: "1x20"}
-      - {series: 'likewise_votes_majority{job="likewise", instance="two-down"}', values: "2x20"}
-      - {series: 'likewise_copies_min{job="likewise", instance="two-down"}', values: "2x20"}
-      - {series: 'likewise_copies_zones{job="likewise", instance="two-down"}', values: "8x20"}
-      - {series: 'likewise_ready{job="likewise", instance="two-down"}', values: "0x20"}
-      - {series: 'likewise_writable{job="likewise", instance="two-down"}', values: "1x20"}
-      - {series: 'likewise_votes_voters_askable{job="likewise", instance="restarted"}', values: "3x11 2x3 3x4"}
-      - {series: 'likewise_votes_majority{job="likewise", instance="restarted"}', values: "2x20"}
-      - {series: 'likewise_copies_min{job="likewise", instance="restarted"}', values: "2x20"}
-      - {series: 'likewise_copies_zones{job="likewise", instance="restarted"}', values: "9x20"}
-      - {series: 'likewise_votes_voters_askable{job="likewise", instance="of-three"}', values: "2x20"}
-      - {series: 'likewise_votes_majority{job="likewise", instance="of-three"}', values: "2x20"}
-      - {series: 'likewise_copies_min{job="likewise", instance="of-three"}', values: "2x20"}
-      - {series: 'likewise_copies_zones{job="likewise", instance="of-three"}', values: "2x20"}
-      - {series: 'likewise_votes_voters_askable{job="likewise", instance="sole"}', values: "1x20"}
-      - {series: 'likewise_votes_majority{job="likewise", instance="sole"}', values: "1x20"}
-      - {series: 'likewise_copies_min{job="likewise", instance="sole"}', values: "1x20"}
-      - {series: 'likewise_copies_zones{job="likewise", instance="sole"}', values: "1x20"}
-    promql_expr_test:
-      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
-        eval_time: 15m
-        exp_samples:
-          - {labels: '{alertname="LikewiseNoSpareVoter", instance="one-down"}', value: 1}
-          - {labels: '{alertname="LikewiseNoMajority", instance="two-down"}', value: 1}
-          - {labels: '{alertname="LikewiseNoSpareZone", instance="of-three"}', value: 1}
-
   - name: only a voter can be reported as inactive
     interval: 1m
     input_series:
@@ -187,11 +120,11 @@ tests:
   - name: a short lag is not reported
     interval: 15s
     input_series:
-      - {series: 'likewise_cluster_lag_seconds{job="likewise", instance="a:8080", peer="b"}', values: "0 9 0 9x20"}
-      - {series: 'likewise_cluster_lag_seconds{job="likewise", instance="a:8080", peer="c"}', values: "0 9 0 0.2x20"}
+      - {series: 'likewise_cluster_lag_seconds{job="likewise", instance="a:8080", peer="b"}', values: "0 9 0 9x50"}
+      - {series: 'likewise_cluster_lag_seconds{job="likewise", instance="a:8080", peer="c"}', values: "0 9 0 0.2x50"}
     promql_expr_test:
       - expr: count by (peer) (ALERTS{alertname="LikewiseLagging", alertstate="firing"})
-        eval_time: 5m
+        eval_time: 12m
         exp_samples:
           - {labels: '{peer="b"}', value: 1}
 
@@ -229,25 +162,11 @@ tests:
         exp_samples:
           - {labels: '{instance="a:8080"}', value: 1}
 
-  - name: a disk that hangs is reported although it makes the node read-only, and a slow one is not
-    interval: 15s
-    input_series:
-      - {series: 'likewise_journal_waiting_seconds{job="likewise", instance="hangs:8080"}', values: "0 0 15+15x20"}
-      - {series: 'likewise_writable{job="likewise", instance="hangs:8080"}', values: "1 1 0x20"}
-      - {series: 'likewise_journal_waiting_seconds{job="likewise", instance="slow:8080"}', values: "3x22"}
-      - {series: 'likewise_writable{job="likewise", instance="slow:8080"}', values: "1x22"}
-    promql_expr_test:
-      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
-        eval_time: 3m
-        exp_samples:
-          - {labels: '{alertname="LikewiseJournalStalled", instance="hangs:8080"}', value: 1}
-          - {labels: '{alertname="LikewiseNodeReadOnly", instance="hangs:8080"}', value: 1}
-
   - name: a node that stays behind or unsure is named with the cause, and a short doubt is not reported
     interval: 15s
     input_series:
       - {series: 'likewise_behind{job="likewise", instance="hangs:8080"}', values: "0 1x20"}
-      - {series: 'likewise_health{job="likewise", instance="cut:8080", state="unsure"}', values: "0 1x20"}
+      - {series: 'likewise_health{job="likewise", instance="cut:8080", state="unsure"}', values: "0 1x30"}
       - {series: 'likewise_health{job="likewise", instance="well:8080", state="unsure"}', values: "0x9 1x2 0x8"}
       - {series: 'likewise_health{job="likewise", instance="well:8080", state="current"}', values: "1x9 0x2 1x8"}
     alert_rule_test:
@@ -261,7 +180,7 @@ tests:
                 The node can't store the new likes of the other nodes, and `likewise health` says why. Keep its data
                 folder. If the disk hangs or has failed, leave the node running, and save its likes. See
                 docs/operating/alerts.md#a-disk-is-full-hangs-or-has-failed
-      - eval_time: 3m
+      - eval_time: 6m
         alertname: LikewiseNodeUnsure
         exp_alerts:
           - exp_labels: {severity: warning, job: likewise, instance: "cut:8080", state: unsure}
@@ -305,12 +224,12 @@ tests:
   - name: a member that stays behind is reported, and load is not
     interval: 1m
     input_series:
-      - {series: 'likewise_cluster_sync{job="likewise", instance="a:8080", state="catching-up"}', values: "1x15"}
-      - {series: 'likewise_cluster_sync{job="likewise", instance="b:8080", state="catching-up"}', values: "0 1 1 0 1x8 0x5"}
-      - {series: 'likewise_cluster_sync{job="likewise", instance="c:8080", state="in-sync"}', values: "1x15"}
+      - {series: 'likewise_cluster_sync{job="likewise", instance="a:8080", state="catching-up"}', values: "1x20"}
+      - {series: 'likewise_cluster_sync{job="likewise", instance="b:8080", state="catching-up"}', values: "0 1 1 0 1x12 0x5"}
+      - {series: 'likewise_cluster_sync{job="likewise", instance="c:8080", state="in-sync"}', values: "1x20"}
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="LikewiseNodesDiffer", alertstate="firing"})
-        eval_time: 12m
+        eval_time: 16m
         exp_samples:
           - {labels: '{instance="a:8080"}', value: 1}
 

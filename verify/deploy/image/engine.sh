@@ -286,9 +286,9 @@ scraped() {
 import json, sys
 rules = [rule for group in json.load(sys.stdin)["data"]["groups"] for rule in group["rules"]]
 bad = [(rule["name"], rule["health"], rule.get("lastError")) for rule in rules if rule["health"] not in ("ok", "unknown")]
-firing = [rule["name"] for rule in rules if rule["state"] == "firing"]
+firing = [rule["name"] for rule in rules if rule.get("state") == "firing"]
 assert rules and not bad and not firing, (len(rules), bad, firing)
-print(len(rules), "alerts are read, and none fires")'
+print(len(rules), "rules are read, and none fires")'
     local answered=0 empty=0 answer
     while IFS= read -r line; do
         answer=$(query "$line") || fail "Prometheus refuses: $line: $answer"

@@ -62,6 +62,14 @@ fn of_alerts() -> Vec<Query> {
     let rules = groups.iter().flat_map(|group| group["rules"].as_array().unwrap());
     rules
         .map(|rule| {
+            let query = rule["expr"].as_str().unwrap().to_owned();
+            if let Some(name) = rule["record"].as_str() {
+                return Query {
+                    source: format!("recording rule {name}"),
+                    query,
+                    texts: Vec::new(),
+                };
+            }
             let name = rule["alert"].as_str().unwrap();
             let severity = rule["labels"]["severity"].as_str().unwrap();
             assert!(["critical", "warning"].contains(&severity), "{name}: {severity}");
@@ -69,7 +77,6 @@ fn of_alerts() -> Vec<Query> {
                 let text = rule["annotations"][kind].as_str();
                 text.unwrap_or_else(|| panic!("{name} has no {kind}")).to_owned()
             });
-            let query = rule["expr"].as_str().unwrap().to_owned();
             Query { source: format!("alert {name}"), query, texts: texts.into() }
         })
         .collect()

@@ -1,21 +1,58 @@
 # Alerts for Prometheus. `critical` needs action now, `warning` today.
 # Each description ends with one page of the manual, and advises nothing that can lose likes.
-# docs/operating/monitoring.md explains the metrics, and deploy/compose/alerts.test.yml tests some of the rules.
+# docs/operating/monitoring.md explains the metrics. deploy/compose/alerts.test.yml tests some of the rules, and
+# deploy/compose/faults.test.yml tests that each fault fires only one of them.
+#
+# The nodes of a cluster have the same labels `job`, `namespace` and `service`. In Kubernetes, all releases have the same
+# job, and differ in namespace or service.
 
 groups:
+  - name: likewise-causes
+    rules:
+      - record: likewise:cause
+        # The alerts that name a fault. The alerts for the consequences of a fault stay silent meanwhile, and so must wait
+        # some minutes longer before they fire. A cause counts for five more minutes, because rates fall slowly.
+        expr: |
+          last_over_time(ALERTS{alertstate="firing", alertname=~"LikewiseNode(Down|NotReady|ReadOnly|Overloaded)"}[5m])
+            or last_over_time(ALERTS{alertstate="firing", alertname=~"LikewiseNode(Behind|Unsure|Restarts)"}[5m])
+            or last_over_time(ALERTS{alertstate="firing", alertname=~"Likewise(MemoryFull|CommitsSlow|LinkedButDown)"}[5m])
+            or last_over_time(ALERTS{alertstate="firing", alertname=~"Likewise(NoMajority|VoterWithoutVote)"}[5m])
+            or last_over_time(ALERTS{alertstate="firing", alertname=~"Likewise(TooFewCopies|ShardUnreachable)"}[5m])
+
+      - record: likewise:joining
+        # A new or replaced node that gets its likes, while other nodes take the writes. It fires no critical alert.
+        expr: likewise_health{state="joining"} == 1 and on (job, namespace, service) likewise_ready == 1
+
   - name: likewise-check
     rules:
       - alert: LikewiseCheckFails
-        # All nodes of a cluster report the same findings, which makes one alert. In Kubernetes, all releases have the same
-        # job, and differ in namespace or service. A rolling update or a rotation of tokens takes less than 30 minutes.
-        # A stopped backup counts only if LikewiseBackupOld does not report it, as for a node that is not scraped.
+        # All nodes of a cluster report the same findings, which makes one alert. A rolling update or a rotation of tokens
+        # takes less than 30 minutes. A finding counts only if no other alert reports its fault, as for a node that is not scraped.
         expr: |
           max by (job, namespace, service, finding) (
-            likewise_check_finding unless (
-              likewise_check_finding{finding="backup-stopped"}
-                and on (job, namespace, service) abs(time() - likewise_backup_last_success_timestamp_seconds) > 300
-            )
-          ) == 1
+            likewise_check_finding == 1
+              unless (
+                likewise_check_finding{finding=~"node-down|nodes-missing|shard-lost|join-unanswered|not-current|one-zone|no-spare-.*"}
+                  and on (job, namespace, service) likewise:cause
+              )
+              unless (
+                likewise_check_finding{finding=~"same-name|voters-differ"}
+                  and on (job, namespace, service) likewise:cause{alertname=~"Likewise(NoMajority|NodeNotReady|VoterWithoutVote)"}
+              )
+              unless (
+                likewise_check_finding{finding=~"not-writable|files-missing|disk-low"}
+                  and on (job, namespace, service)
+                    ALERTS{alertstate="firing", alertname=~"Likewise(NodeReadOnly|CommitsSlow|SnapshotsFail)"}
+              )
+              unless (
+                likewise_check_finding{finding="memory-low"}
+                  and on (job, namespace, service) ALERTS{alertstate="firing", alertname=~"LikewiseMemory(High|Full)"}
+              )
+              unless (
+                likewise_check_finding{finding="backup-stopped"}
+                  and on (job, namespace, service) ALERTS{alertstate="firing", alertname="LikewiseBackupOld"}
+              )
+          )
         for: 30m
         labels: {severity: warning}
         annotations:
@@ -25,8 +62,14 @@ groups:
   - name: likewise-nodes
     rules:
       - alert: LikewiseNodeDown
-        # A node is a target with metrics of Likewise in the last week, whatever the name of the job.
-        expr: up == 0 and on (job, instance) (last_over_time(likewise_ready[1w]) or up{job="likewise"})
+        # A node is a target with metrics of Likewise in the last week, whatever the name of the job. Its loss is critical if
+        # it had no peers, or if no other node takes writes. LikewiseNoMajority reports that too few voters are left.
+        expr: |
+          up == 0 and on (job, instance) (last_over_time(likewise_ready[1w]) or up{job="likewise"})
+            unless (
+              up and on (job, namespace, service) (likewise_ready == 1 or likewise_votes_voters_askable < likewise_votes_majority)
+                unless on (job, instance) max_over_time(likewise_cluster_members{state="alive"}[1w]) == 1
+            )
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -36,15 +79,27 @@ groups:
             stopped, remove the cause that its log names, and start it. Never empty its data folder. See
             docs/operating/alerts.md#a-node-is-down
 
+      - alert: LikewiseNodeDown
+        # This rule must follow the critical one, whose state it reads.
+        expr: |
+          up == 0 and on (job, instance) (last_over_time(likewise_ready[1w]) or up{job="likewise"})
+            unless on (job, instance) ALERTS{alertname="LikewiseNodeDown", severity="critical"}
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is down, and other nodes are running"
+          description: >-
+            Don't restart another node now, because the loss of one more voter can stop writes. If this node has stopped,
+            remove the cause that its log names, and start it. Never empty its data folder. See
+            docs/operating/alerts.md#a-node-is-down
+
       - alert: LikewiseNodeNotReady
-        # A failed disk, a lack of copies and a lack of voters have alerts of their own.
-        expr: >-
-          likewise_ready == 0 and on (job, instance) likewise_writable == 1
-          unless on (job, instance) likewise_copies_zones < (likewise_copies_min > 1)
-          unless on (job, instance) (
-            likewise_votes_voters_askable < on (job, instance) likewise_votes_majority
-              and on (job, instance) likewise_copies_min > 1
-          )
+        # A failed or slow disk, a lack of copies and a lack of voters have alerts of their own.
+        expr: |
+          likewise_ready == 0
+            unless on (job, instance) likewise:cause{alertname!~"Likewise(NodeNotReady|VoterWithoutVote|NodeRestarts|LinkedButDown)"}
+            unless on (job, instance) ALERTS{alertname="LikewiseCommitsSlow"}
+            unless on (job, instance) (likewise_copies_zones < (likewise_copies_min > 1) unless on (job, instance) likewise:joining)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -79,7 +134,9 @@ groups:
             resize can wipe a disk. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
 
       - alert: LikewiseMemoryHigh
-        expr: likewise_memory_used_bytes / likewise_memory_capacity_bytes > 0.8
+        expr: |
+          likewise_memory_used_bytes / likewise_memory_capacity_bytes > 0.8
+            unless on (job, instance) max_over_time(likewise_memory_full[5m]) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -90,10 +147,10 @@ groups:
             resize a machine, save its likes. See docs/operating/alerts.md#the-memory-is-full
 
       - alert: LikewiseMemoryFillsUp
-        # A new node grows quickly, so the trend counts only from half of the capacity on.
-        expr: >-
+        # A new node grows quickly, so the trend counts only from half of the capacity on. LikewiseMemoryHigh follows at 80%.
+        expr: |
           predict_linear(likewise_memory_used_bytes[6h], 259200) > likewise_memory_capacity_bytes
-          and likewise_memory_used_bytes / likewise_memory_capacity_bytes > 0.5
+            and likewise_memory_used_bytes / likewise_memory_capacity_bytes > 0.5 <= 0.8
         for: 1h
         labels: {severity: warning}
         annotations:
@@ -113,7 +170,11 @@ groups:
             save its likes, because a resize can wipe a disk. See docs/operating/alerts.md#the-memory-is-full
 
       - alert: LikewiseNodeBehind
-        expr: likewise_behind == 1
+        # A node that knows the cause has the alert for that cause.
+        expr: |
+          likewise_behind == 1
+            unless on (job, instance) likewise_writable == 0
+            unless on (job, instance) max_over_time(likewise_memory_full[5m]) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -124,8 +185,10 @@ groups:
             docs/operating/alerts.md#a-disk-is-full-hangs-or-has-failed
 
       - alert: LikewiseNodeUnsure
-        expr: likewise_health{state="unsure"} == 1
-        for: 1m
+        expr: |
+          likewise_health{state="unsure"} == 1
+            unless on (job, namespace, service) likewise:cause{alertname=~"Likewise(NodeDown|NoMajority|TooFewCopies)"}
+        for: 5m
         labels: {severity: warning}
         annotations:
           summary: >-
@@ -136,7 +199,9 @@ groups:
             members that are unreachable. See docs/operating/alerts.md#nodes-cant-reach-each-other
 
       - alert: LikewiseNodeRestarts
-        expr: changes(process_start_time_seconds[15m]) >= 3 and on (job, instance) likewise_ready
+        expr: |
+          changes(process_start_time_seconds[15m]) >= 3 and on (job, instance) likewise_ready
+            unless on (job, instance) likewise:cause{alertname="LikewiseNodeDown"}
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has started {{ $value }} times in 15 minutes"
@@ -156,17 +221,6 @@ groups:
 
   - name: likewise-cluster
     rules:
-      - alert: LikewiseMembersDown
-        expr: likewise_cluster_members{state="down"} > 0
-        for: 2m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} sees members down: {{ $value }}"
-          description: >-
-            `likewise members` shows which nodes are down. Start those that have stopped, and keep their data folders.
-            If the nodes disagree about who is down, the network is split. Run `likewise forget` only for a node that
-            you have removed permanently. See docs/operating/alerts.md#a-node-is-down
-
       - alert: LikewiseLinkedButDown
         expr: likewise_cluster_linked_but_down > 0
         for: 1m
@@ -178,8 +232,9 @@ groups:
             nodes. See docs/operating/alerts.md#nodes-cant-reach-each-other
 
       - alert: LikewiseLagging
-        expr: likewise_cluster_lag_seconds > 5
-        for: 2m
+        expr: |
+          likewise_cluster_lag_seconds > 5 unless on (job, namespace, service) likewise:cause
+        for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.peer }} is {{ $value | humanizeDuration }} behind {{ $labels.instance }}"
@@ -188,26 +243,17 @@ groups:
             or CPU is slow. If one node reports all others, check the network of the reporting node. See
             docs/operating/alerts.md#a-node-is-overloaded-or-slow
 
-      - alert: LikewiseOutboxNearBound
-        expr: likewise_cluster_outbox_entries > 500000
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanize }} pending entries for {{ $labels.peer }}"
-          description: >-
-            The other node stores new likes too slowly, so check its disk, CPU and network. No like is lost: beyond
-            1,000,000 entries, the nodes compare their likes instead, which takes more CPU time. See
-            docs/operating/alerts.md#a-node-is-overloaded-or-slow
-
       - alert: LikewiseNodesDiffer
-        expr: likewise_cluster_sync{state=~"catching-up|unreachable"} == 1
-        for: 10m
+        expr: |
+          likewise_cluster_sync{state="catching-up"} == 1
+            unless on (job, namespace, service) (likewise:cause or ALERTS{alertstate="firing", alertname="LikewiseLagging"})
+        for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has seen a member as {{ $labels.state }} for ten minutes"
+          summary: "{{ $labels.instance }} has seen a member as {{ $labels.state }} for 15 minutes"
           description: >-
-            `likewise members` names the member. If it is unreachable, start or reconnect it. If it is catching up,
-            check its disk, CPU and network. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
+            `likewise members` names the member. Check its disk, CPU and network. See
+            docs/operating/alerts.md#a-node-is-overloaded-or-slow
 
       - alert: LikewiseRepairWhileIdle
         expr: |
@@ -223,7 +269,9 @@ groups:
             the logs and the data folders, and report the problem. See docs/operating/backup.md#a-single-backup
 
       - alert: LikewiseRepairFails
-        expr: increase(likewise_repair_rounds_total{result="failed"}[10m]) > 3
+        expr: |
+          increase(likewise_repair_rounds_total{result="failed"}[10m]) > 3
+            unless on (job, namespace, service) (likewise:cause or ALERTS{alertstate="firing", alertname="LikewiseLinksBreak"})
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -233,8 +281,9 @@ groups:
             the logs of the other nodes. See docs/operating/alerts.md#nodes-cant-reach-each-other
 
       - alert: LikewiseGossipRefused
-        expr: rate(likewise_gossip_refused_total[5m]) > 0.1
-        for: 5m
+        expr: |
+          rate(likewise_gossip_refused_total[5m]) > 0.1 unless on (job, namespace, service) likewise:cause
+        for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} refuses gossip: {{ $labels.reason }}"
@@ -245,8 +294,10 @@ groups:
             docs/operating/troubleshooting.md#nodes-dont-find-each-other
 
       - alert: LikewiseLinksRefused
-        expr: rate(likewise_link_refused_total[5m]) > 0.1
-        for: 5m
+        expr: |
+          rate(likewise_link_refused_total[5m]) > 0.1
+            unless on (job, namespace, service) (likewise:cause or ALERTS{alertstate="firing", alertname="LikewiseGossipRefused"})
+        for: 15m
         labels: {severity: warning}
         annotations:
           summary: "links of {{ $labels.instance }} are refused: {{ $labels.reason }}"
@@ -257,7 +308,10 @@ groups:
             docs/operating/troubleshooting.md#nodes-dont-find-each-other
 
       - alert: LikewiseLinksBreak
-        expr: sum by (job, instance) (increase(likewise_link_broken_total[15m])) > 10
+        expr: |
+          sum by (job, namespace, service, instance) (increase(likewise_link_broken_total[15m])) > 10
+            unless on (job, namespace, service) last_over_time(likewise:cause[10m])
+        for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} lost {{ $value | humanize }} links in 15 minutes"
@@ -268,8 +322,12 @@ groups:
   - name: likewise-copies
     rules:
       - alert: LikewiseTooFewCopies
-        # With min-copies 1, a node takes writes even if it does not sync, and so counts no zone.
-        expr: likewise_copies_zones < (likewise_copies_min > 1)
+        # With min-copies 1, a node takes writes even if it does not sync, and so counts no zone. Missing voters, failed
+        # disks and a full memory have alerts of their own.
+        expr: |
+          likewise_copies_zones < (likewise_copies_min > 1)
+            unless on (job, instance) (likewise_votes_voters_askable < likewise_votes_majority or likewise:joining)
+            unless on (job, namespace, service) (likewise_writable == 0 or likewise_memory_full == 1)
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -278,34 +336,15 @@ groups:
             No acknowledged like is lost. Bring back the nodes that `likewise members` shows as down, unreachable or
             behind. Keep all data folders, and don't lower min-copies. See docs/operating/alerts.md#writes-lack-copies
 
-      - alert: LikewiseNoSpareZone
-        # The restart of a node takes a zone away for less time.
-        expr: likewise_copies_zones == (likewise_copies_min > 1)
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} will refuse writes if it loses one more of its {{ $value }} zones"
-          description: >-
-            Don't restart a healthy node now. Bring back the nodes that `likewise members` shows as down, unreachable or
-            behind. If all nodes are well, correct the settings that `likewise check` names. See
-            docs/operating/alerts.md#writes-lack-copies
-
-      - alert: LikewiseCopySettingsDiffer
-        # One alert for a cluster, and only if some node asks for copies. A rolling restart takes less time.
-        expr: count by (job) (likewise_copies_settings_differ == 1) and on (job) likewise_copies_min > 1
-        for: 30m
-        labels: {severity: warning}
-        annotations:
-          summary: "nodes have different settings for copies; nodes that report it: {{ $value }}"
-          description: >-
-            Some acknowledged likes may have fewer copies than you expect. `likewise members` shows the settings of
-            each node. Restart those that differ. See docs/operating/voters.md#adding-voters-to-a-running-cluster
-
   - name: likewise-shards
     rules:
       - alert: LikewiseShardUnreachable
-        # One alert for a shard, not one for each node that reports it.
-        expr: count by (job, shard) (likewise_shard_reachable == 0)
+        # One alert for a shard, not one for each node that reports it. A node that is cut off has an alert of its own.
+        expr: |
+          count by (job, namespace, service, shard) (
+            likewise_shard_reachable == 0
+              unless on (job, instance) (likewise_votes_voters_askable < likewise_votes_majority or likewise:joining)
+          )
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -317,7 +356,8 @@ groups:
 
       - alert: LikewiseMoveStuck
         # One alert for a reason, not one for each node. The restart of a node holds a move up for less time.
-        expr: count by (job, reason) (likewise_shard_move_stuck == 1)
+        expr: |
+          count by (job, reason) (likewise_shard_move_stuck == 1 unless on (job, namespace, service) likewise:cause)
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -330,7 +370,8 @@ groups:
     rules:
       - alert: LikewiseNoMajority
         # Each node reports the voters of its own shard. Further nodes are no substitute for them.
-        expr: likewise_votes_voters_askable < on (job, instance) likewise_votes_majority
+        expr: |
+          likewise_votes_voters_askable < on (job, instance) likewise_votes_majority unless on (job, instance) likewise:joining
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -340,23 +381,10 @@ groups:
             go on. `likewise members` shows which voters are missing. Start or reconnect them with their data folders,
             and don't shorten the list of voters. See docs/operating/alerts.md#too-few-voters-answer
 
-      - alert: LikewiseNoSpareVoter
-        # With more than three nodes, there are spare zones even while a voter is down. A sole voter never has a spare.
-        # The restart of a voter takes less time.
-        expr: |
-          likewise_votes_voters_askable == on (job, instance) (likewise_votes_majority > 1)
-            and on (job, instance) likewise_copies_min > 1
-            unless on (job, instance) likewise_copies_zones <= likewise_copies_min
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} will refuse writes if it loses one more of its {{ $value }} voters"
-          description: >-
-            Don't restart a healthy voter now. Bring back the voters that `likewise members` shows as missing. Further
-            nodes can't take their place. See docs/operating/alerts.md#too-few-voters-answer
-
       - alert: LikewiseVoterWithoutVote
-        expr: likewise_votes_active == 0 and on (job, instance) likewise_votes_voter == 1
+        expr: |
+          likewise_votes_active == 0 and on (job, instance) likewise_votes_voter == 1
+            unless on (job, instance) likewise:cause{alertname!="LikewiseVoterWithoutVote"}
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -368,9 +396,10 @@ groups:
 
       - alert: LikewiseVotesUnanswered
         expr: |
-          sum by (job, instance) (rate(likewise_votes_requests_total{outcome="unanswered"}[5m]))
-            / sum by (job, instance) (rate(likewise_votes_requests_total[5m])) > 0.01
-        for: 5m
+          sum by (job, namespace, service, instance) (rate(likewise_votes_requests_total{outcome="unanswered"}[5m]))
+            / sum by (job, namespace, service, instance) (rate(likewise_votes_requests_total[5m])) > 0.01
+            unless on (job, namespace, service) (likewise:cause or ALERTS{alertstate="firing", alertname="LikewiseErrors"})
+        for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the quorum requests of {{ $labels.instance }} time out"
@@ -381,22 +410,26 @@ groups:
   - name: likewise-requests
     rules:
       - alert: LikewiseErrors
+        # Only a critical cause silences this alert, so that failing requests always alert an operator at once.
         expr: |
-          sum by (job, instance) (rate(likewise_http_requests_total{status="5xx", route!~"/readyz.*"}[5m]))
-            / sum by (job, instance) (rate(likewise_http_requests_total{route!~"/readyz.*"}[5m])) > 0.01
+          sum by (job, namespace, service, instance) (rate(likewise_http_requests_total{status="5xx", route!~"/readyz.*"}[5m]))
+            / sum by (job, namespace, service, instance) (rate(likewise_http_requests_total{route!~"/readyz.*"}[5m])) > 0.01
+            unless on (job, namespace, service) likewise:cause{severity="critical"}
+            unless on (job, instance) likewise:joining
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its requests"
           description: >-
-            If another critical alert fires too, follow that one first. Otherwise run `likewise health`, and read the
-            body of a failed response, which has the reason. See docs/operating/alerts.md#requests-fail
+            Run `likewise health`, and read the body of a failed response, which has the reason. See
+            docs/operating/alerts.md#requests-fail
 
       - alert: LikewiseSlow
         expr: |
           histogram_quantile(0.99, sum by (job, instance, le) (
             rate(likewise_http_request_duration_seconds_bucket{route=~"/v1/posts/.*|/v1/query|/likes?"}[5m])
           )) > 0.25
+            unless on (job, instance) likewise:cause
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -407,8 +440,9 @@ groups:
             docs/operating/alerts.md#a-node-is-overloaded-or-slow
 
       - alert: LikewiseSheds
-        expr: rate(likewise_shed_total[5m]) > 0.1
-        for: 2m
+        expr: |
+          rate(likewise_shed_total[5m]) > 0.1 unless on (job, instance) likewise:cause
+        for: 4m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} rejects clients at its limit of {{ $labels.at }}"
@@ -418,8 +452,9 @@ groups:
             time. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
 
       - alert: LikewiseWritesShed
-        expr: rate(likewise_writes_shed_total[5m]) > 0.1
-        for: 2m
+        expr: |
+          rate(likewise_writes_shed_total[5m]) > 0.1 unless on (job, instance) likewise:cause
+        for: 4m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} rejects writes because its queue is full"
@@ -429,18 +464,6 @@ groups:
 
   - name: likewise-disk
     rules:
-      - alert: LikewiseJournalStalled
-        # A disk that hangs makes the node read-only, so the metrics can't tell it from one that is full or has failed.
-        expr: likewise_journal_waiting_seconds > 10
-        for: 15s
-        labels: {severity: critical}
-        annotations:
-          summary: "the disk of {{ $labels.instance }} has not finished a sync for {{ $value | humanizeDuration }}"
-          description: >-
-            The node refuses writes. `likewise health` says whether the disk hangs, has failed or is full. Leave the
-            node running, and save its likes. Keep the data folder, which may have the only copy of some likes. See
-            docs/operating/alerts.md#a-disk-is-full-hangs-or-has-failed
-
       - alert: LikewiseSnapshotDamaged
         # The counter has its value from the start of the process on, so it never increases. The alert ends after a day.
         expr: >-
@@ -455,8 +478,8 @@ groups:
 
       - alert: LikewiseCommitsSlow
         expr: |
-          rate(likewise_journal_commit_seconds_total[5m])
-            / (rate(likewise_journal_commits_total[5m]) > 0) > 0.1
+          rate(likewise_journal_commit_seconds_total[5m]) / (rate(likewise_journal_commits_total[5m]) > 0) > 0.1
+            unless on (job, instance) likewise:cause{severity="critical"}
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -467,8 +490,8 @@ groups:
 
       - alert: LikewiseSnapshotsFail
         expr: |
-          likewise_journal_size_bytes
-            > 4 * clamp_min(likewise_snapshot_size_bytes, 64 * 1024 * 1024)
+          likewise_journal_size_bytes > 4 * clamp_min(likewise_snapshot_size_bytes, 64 * 1024 * 1024)
+            unless on (job, instance) likewise_writable == 0
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -481,22 +504,27 @@ groups:
   - name: likewise-backup
     rules:
       - alert: LikewiseBackupOld
-        # A node with --backup has the same metrics as a follower. Each one that runs is judged alone, because two
-        # clusters may have targets of the same name. The last value of one that is gone counts for a day, unless it has a
-        # successor, or it is a node that LikewiseNodeDown reports, or a node that now has another target.
+        # A node with --backup has the same metrics as a follower. Each one that runs is judged alone, because two clusters
+        # may have targets of the same name. A node that has just joined gets an hour for its first backup.
+        #
+        # The last value of a writer that is gone counts for a day, unless the writer has a successor or another target, or
+        # is reported as down. A node that is no longer scraped counts only if no other node takes writes.
         expr: |
-          abs(time() - likewise_backup_last_success_timestamp_seconds) > 300
-            or (
-              time() - max by (job, namespace, target) (
-                last_over_time(likewise_backup_last_success_timestamp_seconds[1d])
-              ) > 300
+          (
+            abs(time() - likewise_backup_last_success_timestamp_seconds) > 300
+              unless on (job, instance) (last_over_time(likewise:joining[1h]) or likewise:cause{severity="critical"})
+          ) or (
+            time() - max by (job, namespace, target) (last_over_time(likewise_backup_last_success_timestamp_seconds[1d])) > 300
               unless on (job, namespace, target) likewise_backup_last_success_timestamp_seconds
               unless on (job, namespace, target) (
-                last_over_time(likewise_backup_last_success_timestamp_seconds[1d])
-                  and on (job, instance) last_over_time(likewise_ready[1w])
-                  and on (job, instance) (up == 0 or likewise_backup_last_success_timestamp_seconds)
+                last_over_time(likewise_backup_last_success_timestamp_seconds[1d]) and on (job, instance) (
+                  up == 0
+                    or (likewise_ready and on (job, instance) likewise_backup_last_success_timestamp_seconds)
+                    or (last_over_time(likewise_ready[1w]) unless on (job, instance) up)
+                      and on (job, namespace, service) likewise_ready == 1
+                )
               )
-            )
+          )
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -507,8 +535,12 @@ groups:
             Otherwise read the log of `likewise backup --follow`. See docs/operating/alerts.md#the-backup-has-stopped
 
       - alert: LikewiseBackupFails
-        # A backup tries to delete old backups every ten minutes. A lack of likes has an alert of its own.
-        expr: increase(likewise_backup_failures_total[15m]) > 0 unless likewise_backup_cluster_lacks_likes == 1
+        # A backup tries to delete old backups every ten minutes. A lack of likes and a stopped backup have alerts of their own.
+        expr: |
+          increase(likewise_backup_failures_total[15m]) > 0
+            unless likewise_backup_cluster_lacks_likes == 1
+            unless on (job, instance) ALERTS{alertstate="firing", alertname="LikewiseBackupOld"}
+            unless on (job, instance) likewise_check_finding{finding="backup-stopped"} == 1
         for: 45m
         labels: {severity: warning}
         annotations:
