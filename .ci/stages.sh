@@ -212,6 +212,7 @@ stage_bench() {
     test_workspace --test bench
     test_workspace --bench service --bench repair --bench convergence -- --quick
     bench/packages/run 1
+    PYTHONPATH=clients/python/src python3 bench/packages/feeds.py 1
 }
 
 stage_counts() {
