@@ -11,7 +11,7 @@ pub(super) const OF_CLICKS: &[Mistake] = &[
     lost_in(4, "a redo beats a later clear"),
     lost_in(245, "nothing is left of a vote that was taken back"),
     lost_in(418, "a click is redone however late"),
-    lost_in(53, "a click is redone after its client has gone"),
+    lost_in(23, "a click is redone after its client has gone"),
 ];
 
 const fn lost_in(seed: u64, name: &'static str) -> Mistake {

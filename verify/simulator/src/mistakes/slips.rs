@@ -4,13 +4,13 @@ use super::Mistake;
 use crate::scenario::Scenario::Slips;
 
 pub(super) const OF_SLIPS: &[Mistake] = &[
-    found_in(0, "a list binds before its voters have met"),
-    found_in(0, "a voter gives a copy before all have met"),
-    found_in(0, "a replaced voter never claims its name again"),
-    found_in(0, "a list is forgotten with its link"),
+    found_in(2, "a list binds before its voters have met"),
+    found_in(51, "a voter gives a copy before all have met"),
+    found_in(18, "a replaced voter never claims its name again"),
+    found_in(44, "a list is forgotten with its link"),
     found_in(0, "a voter that objects gives copies"),
-    found_in(0, "two starts with one count are the same"),
-    found_in(0, "a voter trusts a disk that its backup has proven old"),
+    found_in(48, "two starts with one count are the same"),
+    found_in(21, "a voter trusts a disk that its backup has proven old"),
 ];
 
 const CHECKS: &[&str] = &[

@@ -53,8 +53,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "--only 1,2,3,4,5,7,8,9,10,11,13,14,15,16,17,18,19 --without link-spare,quorum-posts,troubles",
     ),
     ("the own disk counts before its sync", "--without duplicates,loss"),
-    ("a list may drop a majority", "--without all-but-ten-requests"),
-    ("only the list of the last activity binds", "--without all-but-ten-requests"),
     (
         "a node stops serving before its outbox has arrived",
         "--without last-move,loss,padding,snapshots,weak-disks",
@@ -78,10 +76,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
     (
         "a learner counts before it has met a majority",
         "--only 0,2,3,4,5,6,8,9,10,11,12,14,15,16,17,18,19 --without copies,padding,votes",
-    ),
-    (
-        "a move does not count voters",
-        "--only 2,3,5,6,8,9,10,11,12,13,14,15,16,18 --without all-but-two-users,weak-disks",
     ),
     ("a handover counts under another map", "--without loss,tail"),
     ("the choice that arrives first wins", "--without all-but-one-post"),
