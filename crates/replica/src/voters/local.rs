@@ -95,8 +95,12 @@ pub(crate) struct LocalVoter {
     is_complete: bool,
     /// Whether the next batch is to save voter identities.
     pub(crate) has_unsaved: bool,
-    /// Identities on their way to the disk.
-    saving: VecDeque<(BatchId, PersistedIdentities)>,
+    /// Identities on their way to the disk, each with whether it is really written.
+    saving: VecDeque<(BatchId, PersistedIdentities, bool)>,
+    /// Whether the list [binds](super::lists) this node, so that it writes its identities.
+    is_bound: bool,
+    /// Whether `durable` was really written.
+    pub(super) is_durably_bound: bool,
     /// The voters whose state has been copied since the last claim, and whether each was active then.
     copied: BTreeMap<usize, (VoterIdentity, bool)>,
     /// The voters that were asked for a copy, and when.
@@ -110,14 +114,16 @@ pub(crate) struct LocalVoter {
 }
 
 impl LocalVoter {
-    /// The voter of a node that has just started with `known` and `is_complete` on its disk. Its identity is added to `known`.
+    /// The voter of a node that has just started with `known` and `is_complete` on its disk. `is_complete` is `None` if the disk
+    /// has no identities of this list. The identity of the voter is added to `known`.
     pub(super) fn new(
         number: usize,
         node: NodeId,
         restarts: u64,
-        is_complete: bool,
+        is_complete: Option<bool>,
         known: &mut VoterIdentities,
     ) -> Self {
+        let (is_bound, is_complete) = (is_complete.is_some(), is_complete == Some(true));
         let last = known.of(number);
         // The node keeps its generation only if the saved identity is its own, its data was complete, and its count of
         // restarts has grown. In any other case the data may lack something that the voter has confirmed.
@@ -135,6 +141,8 @@ impl LocalVoter {
             durable: VoterIdentities::empty(known.len()),
             is_complete,
             saving: VecDeque::new(),
+            is_bound,
+            is_durably_bound: false,
             copied: BTreeMap::new(),
             requested: BTreeMap::new(),
             claims: 0,
@@ -190,15 +198,20 @@ impl LocalVoter {
         let is_complete = self.status != VoterStatus::Syncing;
         let saving = PersistedIdentities { voters_hash, is_complete, identities: known.clone() };
         let bytes = saving.encode();
-        self.saving.push_back((batch, saving));
-        let has_met_all = known.has_all() || mistake!("a list binds before its voters have met");
-        has_met_all.then_some(bytes)
+        // In release 0.10.0, voters that got their first list became active without having heard of all the others.
+        self.is_bound |= known.has_all() || is_complete;
+        mistake!("a list binds before its voters have met" => self.is_bound = true);
+        self.saving.push_back((batch, saving, self.is_bound));
+        self.is_bound.then_some(bytes)
     }
 
     /// A batch is on the disk. Whether there is anything new to tell others.
     pub(super) fn saved(&mut self, batch: BatchId) -> bool {
         let mut is_new = false;
-        while let Some((_, saved)) = self.saving.pop_front_if(|(with, _)| *with <= batch) {
+        while let Some((_, saved, is_written)) =
+            self.saving.pop_front_if(|(with, ..)| *with <= batch)
+        {
+            self.is_durably_bound = is_written;
             (self.durable, self.is_complete) = (saved.identities, saved.is_complete);
             is_new = true;
         }
@@ -254,7 +267,7 @@ impl LocalVoter {
         self.status == VoterStatus::Active && known.of(self.number) == self.identity
     }
 
-    /// The identities that this node tells to a peer: only what is on its disk.
+    /// The identities that this node tells to a peer: only what has gone through [`Self::save`].
     ///
     /// Voters hear of a new identity at once, and tell all peers before they reply again. A peer that is not a voter hears of
     /// the new identity from those voters, or from this node once this node is active. If this node told such a peer earlier
@@ -338,7 +351,7 @@ impl LocalVoter {
         self.status = VoterStatus::Syncing;
         self.has_lost_data = true;
         // With two voters, the other one has each confirmed write, and can't become active without this one.
-        let has_sources = around.active_others >= known.majority() || known.len() <= 2;
+        let has_sources = around.active_others >= known.majority() || known.len() == 2;
         mistake!("a replaced voter never claims its name again" => let has_sources = false);
         self.yields_until.take_if(|until| *until <= now && has_sources);
         let may_claim_again = now >= self.claims_since + CLAIM_INTERVAL;

@@ -87,7 +87,7 @@ impl VoterTable {
         let (hash, count) = (voters.hash(), voters.names().len());
         // Under another list of voters the saved identities are those of other voters.
         let saved = persisted.filter(|it| it.voters_hash == hash && it.identities.len() == count);
-        let is_complete = saved.as_ref().is_some_and(|saved| saved.is_complete);
+        let is_complete = saved.as_ref().map(|saved| saved.is_complete);
         let mut known = saved.map_or_else(|| VoterIdentities::empty(count), |it| it.identities);
         let local = |number| LocalVoter::new(number, me, restarts, is_complete, &mut known);
         Self {

@@ -1,7 +1,7 @@
 //! Which voter identities this node tells and believes, and which voters it copies from.
 //!
 //! Each voter tells the identities that it knows when a link opens, and again whenever they have changed and the change is on
-//! its disk.
+//! its disk. Only a voter whose list does not [bind](crate::voters::lists) it yet tells identities that it has not saved.
 //!
 //! Suppose that voter A confirms a write, loses its disk, and copies the state of B before B has the write. If B then confirms
 //! too, the writer would count two confirmations for a write that only B has. But B tells A's new identity before it confirms,
@@ -120,15 +120,16 @@ impl VoterTable {
     }
 
     /// Whether this node asks the voter on a link for a copy now. That voter must have told that it knows of this node's identity,
-    /// and of all other voters. An active voter is asked only if repair `has_brought` most of its likes, so that few slots differ.
+    /// and must be likely to [give](Self::may_give_copy) the copy. An active voter is asked only if repair `has_brought` most of its likes, so that few slots differ.
     pub(crate) fn asks_for_copy(&mut self, link: LinkId, has_brought: bool, now: Duration) -> bool {
         let Some((number, identity, told)) = self.latest_on(link) else { return false };
         let knows_me = self.local().is_some_and(|me| told.identities.of(me.number) == me.identity);
-        let knows_all =
-            told.identities.has_all() || mistake!("a voter gives a copy before all have met");
+        let is_known_bound = self.local().is_some_and(|me| me.is_durably_bound) || told.is_active;
+        let may_give = told.identities.has_all() || is_known_bound;
+        mistake!("a voter gives a copy before all have met" => let may_give = true);
         let is_active = told.is_active;
         let me =
-            self.local.as_mut().filter(|_| knows_me && knows_all && (has_brought || !is_active));
+            self.local.as_mut().filter(|_| knows_me && may_give && (has_brought || !is_active));
         me.is_some_and(|me| me.asks_for_copy(number, identity, is_active, now))
     }
 
@@ -140,7 +141,7 @@ impl VoterTable {
         self.local().zip(self.number_of(peer)).is_some_and(|(local, number)| {
             let identity = local.durable.of(number);
             let is_bound =
-                local.durable.has_all() || mistake!("a voter gives a copy before all have met");
+                local.is_durably_bound || mistake!("a voter gives a copy before all have met");
             (identity.node, identity.generation) == (peer.node, generation) && is_bound
         })
     }

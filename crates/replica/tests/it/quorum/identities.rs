@@ -1,6 +1,6 @@
 //! Voter identities: a voter that lost its data becomes active only after it has caught up.
 
-use likewise_replica::cluster::identities::PersistedIdentities;
+use likewise_replica::cluster::identities::{PersistedIdentities, VoterIdentities};
 use likewise_replica::limits::SUCCESSOR_TIMEOUT;
 use likewise_replica::voters::VoterStatus;
 
@@ -63,6 +63,22 @@ fn a_restarted_voter_copies_only_the_likes_that_it_has_missed() {
         let sent = cluster.nodes[giver].replica.repair_metrics();
         assert!(sent.transferred_slots == 0 && sent.entries_sent < 10, "{sent:?}");
     }
+}
+
+/// Release 0.10.0 has saved such identities for voters that got their first list.
+#[test]
+fn active_voters_resume_although_one_of_their_list_has_never_started() {
+    let mut cluster = Cluster::voting(3, 3);
+    for node in 0..2 {
+        let bytes = cluster.nodes[node].identities.as_mut().unwrap();
+        let mut saved = PersistedIdentities::decode(bytes).unwrap();
+        let all = std::mem::replace(&mut saved.identities, VoterIdentities::empty(3));
+        (0..2).for_each(|voter| _ = saved.identities.raise(voter, all.of(voter)));
+        *bytes = saved.encode();
+        cluster.restart(node, 2, false);
+    }
+    cluster.connect(0, 1);
+    cluster.run_until_active([0, 1]);
 }
 
 #[test]
