@@ -319,6 +319,10 @@ pub const QUORUM_MESSAGE_ITEMS_MAX: usize = 8_192;
 /// on its way does not begin anew.
 pub const COPY_RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
+/// How long the copy for a voter waits for its turn at repair, which a silent peer can hold up. The giving voter then sends the
+/// slots that differ as a whole.
+pub const COPY_REPAIR_WAIT_MAX: Duration = Duration::from_secs(2);
+
 /// How long a voter that was restarted with its data waits for copies from a majority of the others. After that those
 /// are enough that make a majority together with it.
 pub const RESUME_TIMEOUT: Duration = Duration::from_secs(5);

@@ -85,6 +85,8 @@ pub(crate) struct Repair {
     user_hashes_until: Option<Duration>,
     /// The result of the last push repair, until it is taken.
     finished_push: Option<PushRepair>,
+    /// Whether a voter copies the state of this node, and so waits for the present round or for the next one.
+    pub(super) is_awaited_by_voter: bool,
     /// How the rounds have ended. [`Peers`] counts the traffic.
     metrics: RepairMetrics,
 }

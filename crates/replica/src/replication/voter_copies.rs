@@ -22,7 +22,7 @@ use super::outbox::Mark;
 use super::peers::view::View;
 use super::repair::push::{Purpose, PushRepair};
 use crate::cluster::member::{LinkId, NodeId};
-use crate::limits::CATCH_UP_INTERVAL;
+use crate::limits::{CATCH_UP_INTERVAL, COPY_REPAIR_WAIT_MAX};
 use crate::message::Message;
 
 /// A voter that copies the state of this node.
@@ -34,8 +34,10 @@ pub(super) struct StateCopy {
     reply: Message,
     /// The slots that differed at the request.
     differing: Slots,
-    /// The gaps of the outbox at the request. `None` once the slots are sent as a whole, which no gap affects.
-    outbox_gaps: Option<u64>,
+    /// The gaps of the outbox at the request.
+    outbox_gaps: u64,
+    /// When the copy stops waiting for a push repair.
+    waits_until: Duration,
     /// The entries that the voter lacks, and that are not in the outbox yet.
     unsent: Vec<EntryRef>,
     stage: Stage,
@@ -50,6 +52,8 @@ enum Stage {
     Sending,
     /// All missing entries are in the outbox before this mark.
     Delivering(Mark),
+    /// The slots are in the outbox as a whole, which no gap affects.
+    Transferring,
 }
 
 impl StateCopy {
@@ -113,11 +117,21 @@ impl Replication {
         // Entries travel only on a link that this node has opened. Without one, the copying voter asks again later.
         let node = self.peers.links[&link].peer.node;
         let Some(receiver) = self.peers.receivers.get(&node) else { return };
-        let (sent_on, outbox_gaps) = (receiver.link, Some(receiver.outbox_gaps));
+        let (sent_on, outbox_gaps) = (receiver.link, receiver.outbox_gaps);
         let is_under_way = |copy: &StateCopy| (&copy.reply, copy.sent_on) == (&reply, sent_on);
         if !self.voter_copies.get(&link).is_some_and(is_under_way) {
             let (unsent, stage) = (Vec::new(), Stage::Waiting(differing, Duration::ZERO));
-            let copy = StateCopy { node, sent_on, reply, differing, outbox_gaps, unsent, stage };
+            let waits_until = self.now() + COPY_REPAIR_WAIT_MAX;
+            let copy = StateCopy {
+                node,
+                sent_on,
+                reply,
+                differing,
+                outbox_gaps,
+                waits_until,
+                unsent,
+                stage,
+            };
             self.voter_copies.insert(link, copy);
         }
     }
@@ -144,17 +158,22 @@ impl Replication {
                 self.voter_copies.insert(link, copy);
             }
         }
+        self.repair.is_awaited_by_voter = !self.voter_copies.is_empty();
     }
 
     /// Takes the next step of one copy. Returns whether the voter has acknowledged everything.
     fn advance_copy(&mut self, copy: &mut StateCopy) -> bool {
         let (receivers, node) = (&mut self.peers.receivers, copy.node);
-        // An outbox that has overflowed may have dropped missing entries, and may overflow again.
-        if copy.outbox_gaps.take_if(|gaps| *gaps != receivers.by_node[&node].outbox_gaps).is_some()
-        {
+        let needs_whole_slots = match copy.stage {
+            Stage::Transferring => false,
+            Stage::Waiting(..) if copy.waits_until <= self.runtime.now => true,
+            // An outbox that has overflowed may have dropped missing entries, and may overflow again.
+            _ => copy.outbox_gaps != receivers.by_node[&node].outbox_gaps,
+        };
+        if needs_whole_slots {
             let slots = Vec::from_iter(copy.differing.iter().map(|slot| slot as u16));
             receivers.transfer_slots(node, &View::ALL, &slots, &self.runtime);
-            (copy.unsent, copy.stage) = (Vec::new(), Stage::Sending);
+            (copy.unsent, copy.stage) = (Vec::new(), Stage::Transferring);
         }
         receivers.send_some(node, &mut copy.unsent, &self.runtime);
         if matches!(copy.stage, Stage::Sending) && copy.unsent.is_empty() {
@@ -162,6 +181,7 @@ impl Replication {
         }
         match copy.stage {
             Stage::Delivering(mark) => return receivers.has_delivered(node, mark),
+            Stage::Transferring => return receivers.by_node[&node].outbox.has_delivered_slots(),
             Stage::Waiting(slots, until) if until <= self.runtime.now => {
                 let (to, number) = ((node, copy.sent_on), copy.sent_on.0);
                 let (repair, mut around) = self.repair();
@@ -178,6 +198,7 @@ impl Replication {
     pub(super) fn next_copy_step(&self) -> Option<Duration> {
         let waiting = self.voter_copies.values().filter_map(|copy| match copy.stage {
             Stage::Waiting(_, until) if self.repair.can_push() => Some(until),
+            Stage::Waiting(..) => Some(copy.waits_until),
             _ => None,
         });
         waiting.chain(self.repair.has_finished_push(Purpose::Copy).then_some(Duration::ZERO)).min()

@@ -105,10 +105,4 @@ impl Repair {
     pub(crate) fn take_finished_push(&mut self, purpose: Purpose) -> Option<PushRepair> {
         self.finished_push.take_if(|push| push.purpose == purpose)
     }
-
-    /// Whether a voter waits for the present round of this node.
-    pub(super) fn is_pushing_copy(&self) -> bool {
-        let push = self.round.as_ref().and_then(|round| round.push_repair.as_ref());
-        push.is_some_and(|push| push.purpose == Purpose::Copy)
-    }
 }

@@ -36,7 +36,7 @@ impl Repair {
             self.advance_response(around.peers, around.runtime);
         });
         let Surroundings { health, peers, .. } = around;
-        let is_for_copy = self.is_pushing_copy() || peers.voters.is_unsettled();
+        let is_for_copy = self.is_awaited_by_voter || peers.voters.is_unsettled();
         let is_urgent = || {
             is_for_copy || peers.links.keys().any(|&link| health.is_repair_urgent(link, peers, now))
         };
