@@ -35,6 +35,7 @@ const CHECKS: &[&str] = &[
     "the last click stands",
     "a majority has met",
     "a new node that is ready",
+    "a copy has all",
     "a handover is",
     "what is dropped",
 ];

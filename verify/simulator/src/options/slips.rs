@@ -100,7 +100,9 @@ impl Options {
         if slip == Slip::ForgottenShard {
             (run.faults, run.loss, run.tail) = (0, 0.0, 0.0);
         }
-        run.fault_phase = JOIN_TIMEOUT + Duration::from_secs(8);
+        // Empty voters that are cut off also wait until gossip has marked the others as down.
+        let seconds = if slip == Slip::ForgottenShard { 20 } else { 8 };
+        run.fault_phase = JOIN_TIMEOUT + Duration::from_secs(seconds);
         run
     }
 

@@ -1,20 +1,23 @@
-//! What voters must have done before others rely on them: for a click, for a handover and for a dropped slot.
+//! What voters must have done before others rely on them: for a click, for a copy, for a handover and for a dropped slot.
 //!
 //! A breach of these rules loses a click only if further faults come within milliseconds. So the simulator checks the rules
 //! themselves, by watching the messages between the nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use likewise_replica::cluster::member::LinkId;
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::message::Message;
 use likewise_replica::message::moving::MoveMessage;
 use likewise_replica::voters::VoterStatus;
+use likewise_state::delta::Delta;
 use likewise_state::id::{Like, PostId};
 use likewise_state::length::CausalLength;
 
 use super::World;
 use super::electorates::is_on;
-use crate::machine::Machine;
+use super::nodes::entries_in;
+use crate::machine::{ConnectionEnd, Machine};
 use crate::model::{Lengths, RETURNING_POSTS};
 
 /// What a machine has done for the present steps of the [stories](super::stories). Posts are known by their numbers.
@@ -26,6 +29,8 @@ pub(crate) struct Confirmations {
     met: BTreeMap<usize, Voters>,
     /// Those that it has met on a disk that is lost.
     met_before_loss: BTreeMap<usize, Voters>,
+    /// What it held at the oldest unanswered request for a copy, by the connection of that request.
+    copies: BTreeMap<u64, Delta>,
 }
 
 impl Confirmations {
@@ -99,6 +104,41 @@ impl World {
         if !lists.iter().any(is_majority) {
             let detail = format!("{} voters have met {like:?} at {version}", lists.len());
             self.fail("a majority has met each acknowledged click", detail);
+        }
+    }
+
+    /// A node receives a message. If that is a request for a copy, the asking voter must get what the node holds now.
+    pub(super) fn note_copy_request(&mut self, machine: usize, link: LinkId, message: &Message) {
+        let Machine { node: Some(node), confirmations, .. } = &mut self.machines[machine] else {
+            return;
+        };
+        // While slots move, the asking voter may drop what it has copied.
+        if matches!(message, Message::CopyState { .. })
+            && self.moves.is_none()
+            && let Some(end) = node.links.get(&link)
+        {
+            let held = || entries_in(&node.state, self.model.slots());
+            confirmations.copies.entry(end.connection).or_insert_with(held);
+        }
+    }
+
+    /// A node sends a message. Checks that a copy ends only when the asking voter has all its likes.
+    pub(super) fn check_copy(&mut self, machine: usize, end: ConnectionEnd, message: &Message) {
+        let Message::StateCopied { .. } = message else { return };
+        let held = self.machines[machine].confirmations.copies.remove(&end.connection);
+        let (Some(held), Some(connection)) = (held, self.connections.get(&end.connection)) else {
+            return;
+        };
+        let asking = &connection.ends[1 - end.side];
+        let host = &self.machines[asking.machine];
+        let Some(node) = host.node.as_ref().filter(|_| host.is_current(asking.epoch)) else {
+            return;
+        };
+        if let Some((like, _)) =
+            held.likes().find(|(like, value)| node.state.length(*like) < value.length())
+        {
+            let detail = format!("n{} lacks {like:?} of n{machine}", asking.machine);
+            self.fail("a copy has all that the giving voter held", detail);
         }
     }
 

@@ -254,6 +254,7 @@ impl World {
         };
         self.check_questions(machine, &decoded, false);
         self.note_write_set(machine, &decoded, false);
+        self.note_copy_request(machine, link, &decoded);
         if matches!(decoded, Message::Heartbeat { .. }) {
             self.note_status(machine, link);
         }
@@ -303,6 +304,7 @@ impl World {
         self.check_told(machine, &decoded);
         self.check_handover(machine, &decoded);
         self.note_write_set(machine, &decoded, true);
+        self.check_copy(machine, end, &decoded);
         self.trouble_handover(end, &decoded);
         let Message::Ack { frame } = decoded else { return };
         let Some(node) = &mut self.machines[machine].node else { return };
