@@ -227,7 +227,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="LikewiseNodeOverloaded", severity="critical", instance="c"}', value: 1}
 
-  - name: a voter that runs without its vote has one alert
+  - name: a voter that is not active has one alert
     interval: 1m
     input_series:
       - {series: 'likewise_ready{job="likewise", instance="a"}', values: "1x60"}

@@ -175,10 +175,10 @@ fn find_no_spare_voter(shard: &Shard<'_>, report: &mut Report) {
     }
     for voter in report.add_to_causes(&absent, effect) {
         report.find_by_names(Name::NoSpareVoter, vec![voter.to_owned()], |name| Texts {
-            problem: format!("The voter {name} runs without a vote."),
+            problem: format!("The voter {name} is not active."),
             harm: effect.text(),
             remedy: format!(
-                "Keep all voters running until {name} has copied their likes. If {name} stays without a vote, see \
+                "Keep all voters running until {name} has copied their likes. If {name} does not become active, see \
                  docs/operating/alerts.md#too-few-voters-answer."
             ),
         });

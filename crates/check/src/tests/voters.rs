@@ -121,7 +121,7 @@ fn one_fault_of_a_voter_gives_one_finding_that_names_the_voter() {
         (
             |survey| facts(&mut survey.members[2]).has_vote = Some(false),
             NoSpareVoter,
-            "n2 runs without a vote",
+            "n2 is not active",
         ),
         (
             |survey| {
@@ -167,7 +167,7 @@ fn the_fault_of_one_voter_does_not_hide_that_another_has_no_vote() {
     stop_voter(&mut survey);
     facts(&mut survey.members[1]).has_vote = Some(false);
     assert_eq!(found(&survey), [NodesMissing, NoSpareVoter]);
-    assert_says(&survey, NoSpareVoter, "n1 runs without a vote. Writes are refused.");
+    assert_says(&survey, NoSpareVoter, "n1 is not active. Writes are refused.");
 }
 
 #[test]

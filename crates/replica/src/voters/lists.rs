@@ -30,7 +30,7 @@ pub struct NotedLists {
 /// Why a node refuses a list of voters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DroppedMajority {
-    /// The earlier list of which a majority is missing.
+    /// The earlier list whose majority is missing.
     pub earlier: Voters,
     /// The list of the node's last run, which the node always accepts.
     pub last: Voters,

@@ -24,8 +24,9 @@
 //! **Without any active voter** to copy from, an empty voter would found its shard. It first
 //! [makes sure](crate::replication::health) that no other node knows of earlier likes.
 //!
-//! **An older copy** of the data is recognized by the number of its start, if another voter has heard of any later start. A
-//! copy made since the last start is recognized only if the node keeps a backup. That is why a resuming voter copies too:
+//! **An older copy** of the data is recognized by the number of its start, if another voter has heard of a later start, and the
+//! copy has not been started more often than the original since. A copy made since the last start is recognized only if the
+//! node keeps a backup. That is why a resuming voter copies too:
 //! from a majority of the others or from all of them, active or not. If they don't come within
 //! [`RESUME_TIMEOUT`], it trusts its data, and needs only those that make a majority together with it. Otherwise two
 //! restarted voters of three could confirm nothing until the third came back.

@@ -6,7 +6,8 @@
 //! | When has another empty node joined? | When it has copied from a majority of active voters. One voter may lack acknowledged likes. |
 //! | When is a node current? | While it is in touch with a majority of the voters. |
 //!
-//! No answer depends on a timeout, or on which other members have come, left or been forgotten.
+//! No answer depends on a timeout, or on which other members have come or left. Only the wait for a member with a conflicting list
+//! ends when an operator forgets that member.
 
 use std::time::Duration;
 

@@ -21,7 +21,7 @@ enum Absence {
 const PREDICATES: [(Absence, &str, &str); 3] = [
     (Absence::Stopped, "has stopped", "have stopped"),
     (Absence::Missing, "is missing", "are missing"),
-    (Absence::Inactive, "runs without a vote", "run without a vote"),
+    (Absence::Inactive, "is not active", "are not active"),
 ];
 
 impl Verdict {
@@ -147,7 +147,7 @@ mod tests {
             (&[Some(InSync), None][..], "The voter n2 has stopped"),
             (&[Some(InSync), None, Some(InSync)], "The voter n2 has stopped"),
             (&[Some(InSync)], "The voter n2 is missing"),
-            (&[Some(InSync), Some(InSync)], "The voter n2 runs without a vote"),
+            (&[Some(InSync), Some(InSync)], "The voter n2 is not active"),
             (&[Some(InSync), Some(Unreachable)], "Can't reach n2"),
         ] {
             let expected = format!("{cause}, so the loss of one more voter would stop writes.");
