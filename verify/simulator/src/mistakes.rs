@@ -493,7 +493,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a node that does not sync counts as a copy",
-        run: (Copies, 94),
+        run: (Copies, 33),
         found_by: &[CLICK],
     },
     Mistake {
@@ -534,7 +534,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a node that returns takes writes at once",
-        run: (Health, 57),
+        run: (Health, 16),
         found_by: &["a starting node with copies"],
     },
     Mistake {

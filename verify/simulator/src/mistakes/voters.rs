@@ -17,7 +17,7 @@ pub(super) const OF_VOTERS: &[Mistake] = &[
     found_in(59, "only the last list binds"),
     found_in(68, "no list binds a new voter"),
     found_in(25, "an empty voter ignores the lists of its peers"),
-    found_in(0, "a copy sends no missing entries"),
+    found_in(4, "a copy sends no missing entries"),
     // How the votes for a slot move.
     found_in(23, "a move does not count voters"),
     found_in(1, "a voter confirms what it has handed over"),
