@@ -96,6 +96,9 @@ pub const VARIANTS: &[(&str, &str)] = &[
     ("a vote counts for earlier write sets", "--without bounds"),
     ("only the list of the last activity binds", "--without duplicates"),
     ("a move does not count voters", "--without bounds"),
-    ("nothing is left of a vote that was taken back", "--without all-but-one-client,duplicates,weak-disks"),
+    (
+        "nothing is left of a vote that was taken back",
+        "--without all-but-one-client,duplicates,weak-disks",
+    ),
     ("runs are counted", "--without local-writes"),
 ];

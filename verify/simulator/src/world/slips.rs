@@ -28,8 +28,12 @@ impl World {
         if !self.has_formed() {
             return false;
         }
+        // The added machines have each other's addresses, so that they meet behind a break of the network too.
+        let added =
+            self.machines[self.options.machines..].iter().map(|host| host.address).collect();
         let machine = self.add_machine(self.options.durability[0]);
         let host = &mut self.machines[machine];
+        host.known_addresses = added;
         host.own = own_shard(&self.options, 0);
         host.serving = self.owners.slots(&host.own.shard);
         (host.ballot.name, host.ballot.list) = (name, Some(list_of_bits(list)));
