@@ -318,7 +318,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake { name: "a bulk transfer is not journaled", run: (OneCopy, 37), found_by: JOURNALED },
     Mistake { name: "expired records are skipped", run: (OneCopy, 26), found_by: CONSUMER },
-    Mistake { name: "a scan goes on in another process", run: (OneCopy, 2257), found_by: CONSUMER },
+    Mistake { name: "a scan goes on in another process", run: (OneCopy, 2766), found_by: CONSUMER },
     Mistake {
         name: "the first page of a replay has items",
         run: (OneCopy, 2937),
@@ -361,7 +361,7 @@ const CHECKED: &[Mistake] = &[
     Mistake { name: "a list is not the agreed one", run: (OneCopy, 14_950), found_by: &[POST] },
     Mistake {
         name: "the length of a like is not written back",
-        run: (OneCopy, 78),
+        run: (OneCopy, 297),
         found_by: &[LIKE],
     },
     Mistake {

@@ -57,10 +57,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "--without last-move,loss,padding,snapshots,weak-disks",
     ),
     ("the feed sends the values in the journal", "--without padding"),
-    (
-        "a scan goes on in another process",
-        "--only 0,1,2,3,4,5,6,8,9,10,11,12,13,14,15,16,17,19 --without all-but-one-post,bounds,machines-without-a-vote,padding,quorum-posts",
-    ),
     ("a wiped voter is active at once", "--without padding"),
     ("a new node is ready with the likes of one peer", "--without copies"),
     ("a node that is cut off calls itself current", "--without copies,merged"),
@@ -80,7 +76,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
     ("the last linked node speaks for its shard", "--without copies"),
     ("suspicion is not refuted", "--without clients-of-votes,troubles"),
     ("the floor of a post is taken to be above all that it removes", "--without all-but-one-post"),
-    ("the length of a like is not written back", "--without all-but-ten-requests"),
     ("readers join a round that has started", "--only none --without drift,local-writes,tail"),
     ("a deletion that has not heard of another one does nothing", "--without clients-of-votes"),
     ("a node that has missed a reopening drops an unlike", "--without link-spare"),
@@ -101,4 +96,7 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "--without all-but-one-client,duplicates,weak-disks",
     ),
     ("runs are counted", "--without local-writes"),
+    ("the length of a like is not written back", "--without padding"),
+    ("only the last list binds", "--without all-but-one-client,padding,shards"),
+    ("a scan goes on in another process", "--without votes"),
 ];
