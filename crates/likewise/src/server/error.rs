@@ -145,6 +145,16 @@ pub enum StartError {
         /// Why.
         source: std::io::Error,
     },
+    /// A single node would take writes that the voters of its data folder never meet.
+    #[error(
+        "the data folder is from a cluster with the voters \"{last}\", which may still take writes, so clicks at a single \
+         node could be lost; start this node with its settings for that cluster again, or, if the other nodes have stopped for \
+         good, add --min-copies 1: see docs/operating/nodes.md"
+    )]
+    LeftVoters {
+        /// The list of the last run.
+        last: Voters,
+    },
     /// The list of voters lacks a majority of an earlier list.
     #[error(
         "voters is \"{voters}\", which drops most of the earlier voters \"{earlier}\", so acknowledged writes could be \

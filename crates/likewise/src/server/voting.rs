@@ -36,14 +36,26 @@ pub(super) fn settle(
     config.settle_voters(&name, &peers, is_single).map_err(StartError::Voters)?;
 
     let failed = |source| StartError::VotersFile { file: folder.join(voters_file::NAME), source };
-    let Some(voters) = config.voters.clone() else {
-        return voters_file::remove(&folder).map(|()| None).map_err(failed);
-    };
-    let persisted = identities(&folder, recovery)?;
+    let forget = || voters_file::remove(&folder).map(|()| None).map_err(failed);
+    // An operator who chooses one copy without voters gives up the promise of the earlier lists.
+    if config.voters.is_none() && config.has_min_copies {
+        return forget();
+    }
     let found = voters_file::read(&folder).map_err(failed)?;
-    let alone = || Voters::new([name.clone()]).ok().filter(|_| is_single && persisted.is_none());
     // A node that has never joined is as good as an empty one, so a wrong list can be corrected there.
     let noted = found.clone().filter(|_| !joining::is_marked(&folder));
+    let only_itself = Voters::new([name.clone()]).ok();
+    let Some(voters) = config.voters.clone() else {
+        // A single node takes writes by itself, as a sole voter does.
+        if let Some((noted, itself)) = noted.zip(only_itself) {
+            let persisted = identities(&folder, recovery)?;
+            NotedLists::for_start(Some(noted), persisted.as_ref(), &itself, &name)
+                .map_err(|DroppedMajority { last, .. }| StartError::LeftVoters { last })?;
+        }
+        return forget();
+    };
+    let persisted = identities(&folder, recovery)?;
+    let alone = || only_itself.filter(|_| is_single && persisted.is_none());
     let noted = noted.or_else(|| alone().map(NotedLists::of_single_node));
     let noted = NotedLists::for_start(noted, persisted.as_ref(), &voters, &name).map_err(
         |DroppedMajority { earlier, last }| StartError::DroppedVoters {

@@ -59,6 +59,17 @@ fn a_growth_whose_third_node_never_starts_is_rolled_back() {
 }
 
 #[test]
+fn a_voter_becomes_a_single_node_only_if_the_operator_chooses_one_copy() {
+    let mut cluster = start(3);
+    like(&cluster.nodes[0], "kept");
+    assert!(cluster.nodes[0].stop().success());
+    let single = Setup::single(&cluster.nodes[0].setup.data);
+    let log = single.clone().node().try_start().unwrap_err();
+    assert!(log.contains(&voters_of("0")) && log.contains("add --min-copies 1"), "{log}");
+    assert_liked(&single.one_copy().start(), "kept");
+}
+
+#[test]
 fn a_list_is_taken_back_while_a_voter_is_down() {
     let mut cluster = start(3);
     like(&cluster.nodes[0], "kept");
