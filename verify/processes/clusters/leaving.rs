@@ -163,11 +163,24 @@ fn the_change_feed_waits_for_a_node_that_may_only_restart() {
     assert!(feed_waits_after(stop_last));
 }
 
+fn remove_last(cluster: &mut Cluster, id: &str) {
+    assert!(run(&["leave", "--url", &cluster.nodes[3].url]).status.success());
+    assert!(cluster.nodes[3].wait().success());
+    cluster.nodes[0].wait_until_member(id, "left");
+}
+
 #[test]
 fn the_change_feed_does_not_wait_for_a_node_that_was_asked_to_leave() {
+    assert!(!feed_waits_after(remove_last));
+}
+
+#[test]
+fn a_restarted_node_remembers_that_a_node_was_asked_to_leave() {
     assert!(!feed_waits_after(|cluster, id| {
-        assert!(run(&["leave", "--url", &cluster.nodes[3].url]).status.success());
-        cluster.nodes[0].wait_until_member(id, "left");
+        remove_last(cluster, id);
+        assert!(cluster.nodes[0].stop().success());
+        cluster.nodes[0].restart();
+        cluster.wait_until_formed();
     }));
 }
 

@@ -100,6 +100,7 @@ fn read_inherited(bytes: &mut &[u8]) -> Result<Remembered, GossipError> {
         has_disk: flags & 4 == 0,
         is_inherited_peer: flags & 2 != 0,
         has_left: flags & 1 != 0,
+        has_left_for_good: false,
         gone_for: (member.state() == State::Down).then_some(gone_for),
     })
 }

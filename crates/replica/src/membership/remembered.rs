@@ -37,6 +37,8 @@ pub struct Remembered {
     pub is_inherited_peer: bool,
     /// Whether it has left by itself.
     pub has_left: bool,
+    /// Whether it has left because an operator has asked it to.
+    pub has_left_for_good: bool,
     /// How long it has been down, or how long ago it has left. `None` if it is active.
     pub gone_for: Option<Duration>,
 }
@@ -71,6 +73,7 @@ impl Membership {
             has_disk: member.has_disk,
             is_inherited_peer: member.is_inherited_peer,
             has_left: member.state == MemberState::Left,
+            has_left_for_good: !member.is_expected(),
             gone_for: (!member.state.is_active()).then(|| member.time_in_state(now)),
         };
         let is_kept = |member: &&Member| !member.is_only_gossiped() || member.name.is_some();
@@ -115,6 +118,7 @@ impl Membership {
                 has_disk: peer.copies.storage != Storage::Memory,
                 is_inherited_peer: false,
                 has_left: true,
+                has_left_for_good: false,
                 gone_for: None,
             });
         }
@@ -134,6 +138,7 @@ impl Membership {
             is_long_gone: gone_for > LOST_AFTER,
             is_inherited_peer: gone.is_inherited_peer,
             leaving: gone.has_left.then_some(gone.identity.incarnation),
+            leaving_for_good: gone.has_left_for_good.then_some(gone.identity.incarnation),
             was_seen: true,
             gone_before_start: Some(gone_for),
             ..Member::new(gone.identity, state, self.now)

@@ -67,6 +67,8 @@ struct Saved {
     #[serde(default)]
     is_inherited_peer: bool,
     has_left: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_left_for_good: bool,
     /// Since when it is down or has left, in seconds since 1970. `None` if it was active.
     gone_since: Option<u64>,
 }
@@ -129,6 +131,7 @@ fn encode(Kept { members, is_learner, address }: Kept, now: u64) -> Vec<u8> {
         in_memory: !member.has_disk,
         is_inherited_peer: member.is_inherited_peer,
         has_left: member.has_left,
+        has_left_for_good: member.has_left_for_good,
         gone_since: member.gone_for.map(|time| now.saturating_sub(time.as_secs())),
     };
     let content = Content {
@@ -159,6 +162,7 @@ fn decode(bytes: &[u8], now: u64) -> io::Result<Kept> {
         has_disk: !saved.in_memory,
         is_inherited_peer: saved.is_inherited_peer,
         has_left: saved.has_left,
+        has_left_for_good: saved.has_left_for_good,
         // If the clock has stepped back, the member is remembered for longer.
         gone_for: saved.gone_since.map(|since| Duration::from_secs(now.saturating_sub(since))),
     };
@@ -178,6 +182,7 @@ mod tests {
         Remembered {
             identity: Identity { node: NodeId(7), incarnation: 2, address },
             voters: None,
+            has_left_for_good: false,
             name: Some("third".to_owned()),
             http: Some("10.0.0.7:8080".to_owned()),
             shard: Some("a".into()),
