@@ -19,7 +19,7 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
             Some(zone) => find_one_zone(shard, zone, report),
             None => find_no_spare_zone(shard, survey, report),
         }
-        find_no_spare_voter(shard, report);
+        find_no_spare_voter(shard, survey, report);
         find_too_few_expected(shard, report);
     }
     find_missing_zones(survey, report);
@@ -145,7 +145,7 @@ fn find_missing_zones(survey: &Survey, report: &mut Report) {
     });
 }
 
-fn find_no_spare_voter(shard: &Shard<'_>, report: &mut Report) {
+fn find_no_spare_voter(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
     let voters = shard.voters();
     let absent: Vec<&str> =
         voters.iter().map(String::as_str).filter(|voter| !shard.has_vote_of(voter)).collect();
@@ -173,7 +173,12 @@ fn find_no_spare_voter(shard: &Shard<'_>, report: &mut Report) {
                      can't stand in for a voter.".to_owned(),
         });
     }
-    for voter in report.add_to_causes(&absent, effect) {
+    let unexplained = report.add_to_causes(&absent, effect);
+    // Without any active voter, the others wait for those that are missing, as after a misspelt name.
+    if votes == 0 && !survey.missing_voters(shard).is_empty() {
+        return;
+    }
+    for voter in unexplained {
         report.find_by_names(Name::NoSpareVoter, vec![voter.to_owned()], |name| Texts {
             problem: format!("The voter {name} is not active."),
             harm: effect.text(),

@@ -140,7 +140,7 @@ fn find_missing_voters(voters: &[&str], shard: &Shard<'_>, survey: &Survey, repo
         harm,
         remedy: format!(
             "Start the missing nodes with these names, and with --join. If they run, compare their --name with --voters, and \
-             {CHECK_NETWORK}."
+             {CHECK_NETWORK}. To go back to an earlier list, see docs/operating/voters.md#undoing-a-mistake."
         ),
     });
 }

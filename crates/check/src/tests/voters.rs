@@ -171,6 +171,15 @@ fn the_fault_of_one_voter_does_not_hide_that_another_has_no_vote() {
 }
 
 #[test]
+fn a_misspelt_voter_gives_one_finding_although_the_other_voters_wait_for_it() {
+    let mut survey = cluster(3);
+    set_voters(&mut survey.members, "n0,n1,m2");
+    survey.members[..2].iter_mut().for_each(|member| facts(member).has_vote = Some(false));
+    assert_eq!(found(&survey), [NodesMissing]);
+    assert_says(&survey, NodesMissing, "voters.md#undoing-a-mistake");
+}
+
+#[test]
 fn a_name_has_its_vote_while_one_of_two_nodes_with_that_name_votes() {
     let mut survey = cluster(4);
     survey.members[3].name = "n2".to_owned();

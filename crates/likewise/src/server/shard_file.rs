@@ -97,8 +97,8 @@ pub enum ShardFileError {
     },
     /// The settings name shards, and the folder has the posts of all.
     #[error(
-        "the data folder {folder} is from a node without shards, which is of shard 0; start it without --shards and --shard, \
-         and new nodes with empty folders: see docs/operating/scaling.md"
+        "the data folder {folder} is from a node without shards, which is of shard 0; if this node is meant for a new shard, \
+         start it with an empty folder, and otherwise without --shards and --shard: see docs/operating/scaling.md"
     )]
     Whole {
         /// The data folder.

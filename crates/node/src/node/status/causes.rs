@@ -56,7 +56,7 @@ impl Node {
                 let list = found.and_then(|member| member.voters.as_ref());
                 format!(
                     "{name} has the voters {}, and the list of this node lacks most of them; give all nodes of a shard the same \
-                     --voters, or give the nodes of a new shard their --shard; if {name} is gone for good, run `likewise forget \
+                     --voters, or start the nodes of a new shard with --shard and empty data folders; if {name} is gone for good, run `likewise forget \
                      {name}` at this node",
                     list.map(ToString::to_string).unwrap_or_default()
                 )
