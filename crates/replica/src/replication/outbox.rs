@@ -308,7 +308,7 @@ impl Outbox {
         Some(Message::Chunk { frame, first: self.chunks_sent == 1, chunk })
     }
 
-    /// Adds a frame of write sets to the window, and returns its number. Write sets bypass the queue of entries. The
+    /// Adds a frame to the window that bypasses the queue of entries, such as one of write sets, and returns its number. The
     /// caller must check [`Self::may_send`] first.
     pub(crate) fn add_frame(&mut self, bytes: usize, now: Duration) -> u64 {
         self.next_frame(Some(self.taken), Vec::new(), bytes, now, now)
@@ -417,7 +417,7 @@ impl Outbox {
     }
 
     /// Whether the peer has acknowledged all frames up to this one.
-    fn has_acknowledged(&self, frame: u64) -> bool {
+    pub(crate) fn has_acknowledged(&self, frame: u64) -> bool {
         self.in_flight.front().is_none_or(|first| first.number > frame)
     }
 

@@ -18,7 +18,6 @@ use likewise_state::slot::{SLOTS, Slots};
 use likewise_state::state::entry_ref::EntryRef;
 
 use super::Replication;
-use super::outbox::Mark;
 use super::peers::view::View;
 use super::repair::push::{Purpose, PushRepair};
 use crate::cluster::member::{LinkId, NodeId};
@@ -32,14 +31,12 @@ pub(super) struct StateCopy {
     sent_on: LinkId,
     /// The message `StateCopied`, which ends the copy.
     reply: Message,
-    /// The slots that differed at the request.
-    differing: Slots,
-    /// The gaps of the outbox at the request.
-    outbox_gaps: u64,
     /// When the copy stops waiting for a push repair.
     waits_until: Duration,
-    /// The entries that the voter lacks, and that are not in the outbox yet.
+    /// The entries that the voter lacks, and that have not been sent.
     unsent: Vec<EntryRef>,
+    /// The last frame with such entries, or 0.
+    last_frame: u64,
     stage: Stage,
 }
 
@@ -50,10 +47,6 @@ enum Stage {
     Pushing(Slots),
     /// All missing entries are known.
     Sending,
-    /// All missing entries are in the outbox before this mark.
-    Delivering(Mark),
-    /// The slots are in the outbox as a whole, which no gap affects.
-    Transferring,
 }
 
 impl StateCopy {
@@ -116,22 +109,13 @@ impl Replication {
         }
         // Entries travel only on a link that this node has opened. Without one, the copying voter asks again later.
         let node = self.peers.links[&link].peer.node;
-        let Some(receiver) = self.peers.receivers.get(&node) else { return };
-        let (sent_on, outbox_gaps) = (receiver.link, receiver.outbox_gaps);
+        let Some(sent_on) = self.peers.receivers.get(&node).map(|it| it.link) else { return };
         let is_under_way = |copy: &StateCopy| (&copy.reply, copy.sent_on) == (&reply, sent_on);
         if !self.voter_copies.get(&link).is_some_and(is_under_way) {
             let (unsent, stage) = (Vec::new(), Stage::Waiting(differing, Duration::ZERO));
             let waits_until = self.now() + COPY_REPAIR_WAIT_MAX;
-            let copy = StateCopy {
-                node,
-                sent_on,
-                reply,
-                differing,
-                outbox_gaps,
-                waits_until,
-                unsent,
-                stage,
-            };
+            let copy =
+                StateCopy { node, sent_on, reply, waits_until, unsent, last_frame: 0, stage };
             self.voter_copies.insert(link, copy);
         }
     }
@@ -163,26 +147,14 @@ impl Replication {
 
     /// Takes the next step of one copy. Returns whether the voter has acknowledged everything.
     fn advance_copy(&mut self, copy: &mut StateCopy) -> bool {
-        let (receivers, node) = (&mut self.peers.receivers, copy.node);
-        let needs_whole_slots = match copy.stage {
-            Stage::Transferring => false,
-            Stage::Waiting(..) if copy.waits_until <= self.runtime.now => true,
-            // An outbox that has overflowed may have dropped missing entries, and may overflow again.
-            _ => copy.outbox_gaps != receivers.by_node[&node].outbox_gaps,
-        };
-        if needs_whole_slots {
-            let slots = Vec::from_iter(copy.differing.iter().map(|slot| slot as u16));
-            receivers.transfer_slots(node, &View::ALL, &slots, &self.runtime);
-            (copy.unsent, copy.stage) = (Vec::new(), Stage::Transferring);
-        }
-        receivers.send_some(node, &mut copy.unsent, &self.runtime);
-        if matches!(copy.stage, Stage::Sending) && copy.unsent.is_empty() {
-            copy.stage = Stage::Delivering(receivers.flush_and_mark(node).expect("it has a link"));
-        }
+        self.send_missing_entries(copy);
+        let (node, now) = (copy.node, self.now());
         match copy.stage {
-            Stage::Delivering(mark) => return receivers.has_delivered(node, mark),
-            Stage::Transferring => return receivers.by_node[&node].outbox.has_delivered_slots(),
-            Stage::Waiting(slots, until) if until <= self.runtime.now => {
+            Stage::Waiting(slots, _) if copy.waits_until <= now => {
+                self.send_whole(node, slots);
+                copy.stage = Stage::Sending;
+            }
+            Stage::Waiting(slots, until) if until <= now => {
                 let (to, number) = ((node, copy.sent_on), copy.sent_on.0);
                 let (repair, mut around) = self.repair();
                 if repair.begin_push_repair(Purpose::Copy, to, &slots, number, &mut around) {
@@ -191,7 +163,39 @@ impl Replication {
             }
             Stage::Waiting(..) | Stage::Pushing(_) | Stage::Sending => {}
         }
-        false
+        let outbox = &self.peers.receivers.by_node[&node].outbox;
+        let is_sent = matches!(copy.stage, Stage::Sending) && copy.unsent.is_empty();
+        is_sent && outbox.has_acknowledged(copy.last_frame) && outbox.has_delivered_slots()
+    }
+
+    /// Sends the entries that a push repair has found, as far as the window of the link has room.
+    ///
+    /// Since the sketch, a clear or another choice of the user may have removed such an entry. If that change came from a third
+    /// node, this node does not pass it on, and the voter would get neither the entry nor the change. So the entries bypass the
+    /// queue of the outbox, and the slots are sent as a whole if an entry is gone.
+    fn send_missing_entries(&mut self, copy: &mut StateCopy) {
+        while !copy.unsent.is_empty() && self.peers.receivers.by_node[&copy.node].outbox.may_send()
+        {
+            let first = copy.unsent.len().saturating_sub(self.bounds().frame_entries);
+            let mut entries = copy.unsent.split_off(first);
+            entries.sort_unstable();
+            let delta = self.state.delta_of(&entries);
+            if delta.len() < entries.len() && !mistake!("a copy skips the entries that are gone") {
+                self.send_whole(copy.node, entries.iter().map(|entry| entry.slot()).collect());
+                continue;
+            }
+            let (receivers, bytes) = (&mut self.peers.receivers, delta.as_bytes().len());
+            receivers.metrics.entries_sent += entries.len() as u64;
+            receivers.with_outbox(copy.node, |outbox| {
+                copy.last_frame = outbox.add_frame(bytes, self.runtime.now)
+            });
+            self.runtime.send(copy.sent_on, &Message::Delta { frame: copy.last_frame, delta });
+        }
+    }
+
+    fn send_whole(&mut self, node: NodeId, slots: Slots) {
+        let slots = Vec::from_iter(slots.iter().map(|slot| slot as u16));
+        self.peers.receivers.transfer_slots(node, &View::ALL, &slots, &self.runtime);
     }
 
     /// When [`Self::advance_copies`] has something to do, if nothing else happens before.

@@ -24,6 +24,11 @@ const FOUND: &[(Scenario, u64, &str)] = &[
         "the simulator did not restart a node whose journal was about to report a failure",
     ),
     (Copies, 547, "the simulator expected a voter to join while only two of four had their data"),
+    (
+        Slips,
+        667,
+        "the copy for a voter left out a vote that another one had displaced since the sketch",
+    ),
     (Voters, 875, "a new node was ready after a copy from one voter, which was behind"),
     (Health, 1_798_583_635, "the check took a peer for silent that had just opened a new link"),
     (Health, 1_799_302_340, "a node took other changes for the entries that repair had announced"),
