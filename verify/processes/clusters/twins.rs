@@ -99,8 +99,9 @@ fn a_copy_that_advertises_the_address_of_the_original_goes_silent() {
 fn a_copy_that_meets_the_original_only_through_gossip_goes_silent_and_its_likes_can_be_saved() {
     let (mut cluster, mut record, copy) = cluster_and_copy();
     // The copy takes likes that no other node has, and its folder does not tell where the original is.
-    let mut alone =
-        Setup { cluster: None, joins: Vec::new(), more: Vec::new(), ..copy.clone() }.start();
+    let mut alone = Setup { cluster: None, joins: Vec::new(), more: Vec::new(), ..copy.clone() }
+        .one_copy()
+        .start();
     write_all(&alone, 200, 100, &mut record);
     alone.kill();
     cluster.nodes[ORIGINAL].kill();

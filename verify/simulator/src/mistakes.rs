@@ -534,7 +534,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a node that returns takes writes at once",
-        run: (Health, 16),
+        run: (Health, 75),
         found_by: &["a starting node with copies"],
     },
     Mistake {

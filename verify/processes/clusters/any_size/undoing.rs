@@ -63,7 +63,7 @@ fn a_voter_becomes_a_single_node_only_if_the_operator_chooses_one_copy() {
     let mut cluster = start(3);
     like(&cluster.nodes[0], "kept");
     assert!(cluster.nodes[0].stop().success());
-    let single = Setup::single(&cluster.nodes[0].setup.data);
+    let single = Setup { name: "0-1".to_owned(), ..Setup::single(&cluster.nodes[0].setup.data) };
     let log = single.clone().node().try_start().unwrap_err();
     assert!(log.contains(&voters_of("0")) && log.contains("add --min-copies 1"), "{log}");
     assert_liked(&single.one_copy().start(), "kept");
