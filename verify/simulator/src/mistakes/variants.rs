@@ -95,7 +95,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
     ),
     ("runs are counted", "--without local-writes"),
     ("the length of a like is not written back", "--without padding"),
-    ("only the last list binds", "--without all-but-one-client,padding,shards"),
     ("a scan goes on in another process", "--without votes"),
     ("suspicion is not refuted", "--without all-but-ten-requests,tail"),
     ("a deletion is a floor at the clock", "--without batches,quorum-posts"),
@@ -103,4 +102,5 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "voters confirm a displaced choice without its winner",
         "--without all-but-two-users,duplicates",
     ),
+    ("only the last list binds", "--without all-but-one-client,padding,shards"),
 ];
