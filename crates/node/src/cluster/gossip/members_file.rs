@@ -205,14 +205,27 @@ mod tests {
         assert_eq!(decode(&written, 2_005).unwrap(), kept([third(Some(65)), third(None)]));
     }
 
+    /// Release 0.11.0 has added these fields. Never change this text either.
+    const LIST_AND_LEAVE: &str =
+        r#""voters": ["a", "b"], "has_left": true, "has_left_for_good": true"#;
+
+    #[test]
+    fn the_list_and_the_final_leave_of_a_member_are_kept() {
+        let voters = Voters::new(["a".into(), "b".into()]).ok();
+        let left = kept([Remembered {
+            voters,
+            has_left: true,
+            has_left_for_good: true,
+            ..third(Some(0))
+        }]);
+        let text = VERSION_1.replace(r#""has_left": false"#, LIST_AND_LEAVE);
+        assert_eq!(decode(text.as_bytes(), 1_000).unwrap(), left);
+        assert_eq!(decode(&encode(left.clone(), 0), 0).unwrap(), left);
+    }
+
     #[test]
     fn learners_stay_learners_through_a_restart() {
-        let members = vec![Remembered {
-            is_learner: true,
-            is_inherited_peer: true,
-            voters: Voters::new(["a".into(), "b".into()]).ok(),
-            ..third(None)
-        }];
+        let members = vec![Remembered { is_learner: true, is_inherited_peer: true, ..third(None) }];
         let learners = Kept { members, is_learner: true, address: None };
         assert_eq!(decode(&encode(learners.clone(), 0), 0).unwrap(), learners);
     }

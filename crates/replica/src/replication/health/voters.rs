@@ -79,12 +79,8 @@ impl HealthMonitor {
         let own = peers.voters.list()?;
         let linked = peers.links.values().filter(|link| link.is_same_shard);
         let linked = linked.filter_map(|link| Some((&link.peer.node, link.peer.voters.as_ref()?)));
-        let members = self
-            .contacts
-            .members
-            .lists
-            .iter()
-            .filter(|_| !mistake!("a list is forgotten with its link"));
+        let lists = &self.contacts.members.lists;
+        let members = lists.iter().filter(|_| !mistake!("a list is forgotten with its link"));
         let (&node, _) = linked.chain(members).find(|(_, list)| own.drops_majority_of(list))?;
         Some(Wait::OtherList(node))
     }
