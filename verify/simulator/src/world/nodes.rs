@@ -271,7 +271,6 @@ impl World {
         self.machines[machine].node = Some(node);
         self.record(machine, "start", id, || format!("node {id:016x} at {address}"));
         self.note_likes_before_start(machine);
-        self.ask_backup(machine);
         self.look_for_cluster(machine);
     }
 
@@ -296,6 +295,7 @@ impl World {
 
     /// The first steps of a process.
     fn look_for_cluster(&mut self, machine: usize) {
+        self.ask_backup(machine);
         if !self.machines[machine].remembered.is_empty() {
             self.tell_members(machine);
         }
