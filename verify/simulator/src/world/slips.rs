@@ -141,7 +141,8 @@ impl World {
     /// Checks that a machine runs with its first list, is current, and confirms writes if it is a voter.
     fn check_as_before(&self, machine: usize) -> Result<(), String> {
         let list = Ballot::first(&self.options, machine).list;
-        let node = self.machines[machine].node.as_ref().ok_or(format!("n{machine} is down"))?;
+        let node =
+            self.machines[machine].node.as_ref().ok_or_else(|| format!("n{machine} is down"))?;
         if node.me.voters != list {
             return Err(format!("n{machine} has refused its first list"));
         }
