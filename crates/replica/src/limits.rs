@@ -255,6 +255,12 @@ pub const VOTER_NAMES_BYTES_MAX: usize = 2 << 10;
 /// Requests that a node coordinates at once. One more is answered [`Overloaded`](crate::request::error::RequestError::Overloaded).
 pub const OPERATIONS_MAX: usize = 16_384;
 
+/// How long a `quorum` read waits for the voters that were quickest last time, before it asks the others too.
+pub const SPARE_VOTER_DELAY: Duration = Duration::from_millis(20);
+
+/// One round in so many asks all voters at once, to find out which of them are quickest now.
+pub const ROUNDS_PER_FULL_ROUND: u64 = 32;
+
 /// Time between two checks of all open requests. With thousands of them a check takes part of a millisecond.
 pub const OPERATIONS_CHECK_INTERVAL: Duration = Duration::from_millis(2);
 

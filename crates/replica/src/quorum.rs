@@ -29,6 +29,7 @@
 //! A read at [`Level::Quorum`](crate::request::majority::Level::Quorum) is about one like. The coordinator takes the
 //! largest length that a majority reports. If some of these voters lack that length, the coordinator writes it to a majority
 //! before it answers. Otherwise a later reader could ask another majority, and find a smaller length.
+//! Any majority will do, so such a read first asks only the voters that were quickest last time.
 //!
 //! Which nodes are alive plays no part in any of this, and neither do clocks. They only decide when to retry, and when to give up.
 //!
@@ -40,7 +41,7 @@
 //! whose replies count. Other folders have the [requests](crate::request::majority) of clients, and the
 //! [messages](crate::message::voter).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::cluster::member::LinkId;
@@ -73,6 +74,8 @@ pub(crate) struct Quorum {
     rounds: BTreeMap<RoundId, ReadId>,
     /// The read that linearizable readers of a post share.
     shared_reads: BTreeMap<PostKey, ReadId>,
+    /// The voters whose reports the last `quorum` read has not needed.
+    spare_voters: BTreeSet<usize>,
     last_round: u64,
     last_read: u64,
     /// No operation has anything due before.

@@ -327,7 +327,7 @@ impl QuorumClients {
         debug_assert_eq!(kind.as_str(), KIND);
         match *call {
             Call::Count => Operation::count(id, kind, None),
-            Call::List => Operation::list(id, kind),
+            Call::List => Operation::list(id, kind, None),
             Call::Version { user } => Operation::length(level, like(user)),
             Call::Raise { .. } | Call::Set { .. } => unreachable!("it is a read"),
         }

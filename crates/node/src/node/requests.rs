@@ -86,7 +86,7 @@ impl Node {
         operation: Operation,
         timeout: Duration,
     ) -> Result<Agreed, RequestError> {
-        let span = self.traces().and_then(|traces| traces.votes(operation.level()));
+        let span = self.traces().and_then(|traces| traces.votes(operation.level));
         let result = self.request(|reply| Event::Coordinate { operation, timeout, reply }).await;
         if let Some(span) = span {
             span.end(result.as_ref().map(|agreed| agreed.rounds));

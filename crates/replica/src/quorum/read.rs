@@ -25,7 +25,7 @@ use crate::cluster::identities::VoterIdentity;
 use crate::cluster::member::LinkId;
 use crate::limits::{
     ROUND_DELAY, ROUND_ENTRIES_FIRST, ROUND_ENTRIES_MAX, ROUND_GRACE, ROUND_USERS_MAX, ROUNDS_MAX,
-    ROUNDS_WITHOUT_DELAY, VOTER_RETRY_INTERVAL,
+    ROUNDS_PER_FULL_ROUND, ROUNDS_WITHOUT_DELAY, SPARE_VOTER_DELAY, VOTER_RETRY_INTERVAL,
 };
 use crate::message::voter::{RoundId, VoterReply, VoterRequest};
 use crate::quorum::operations::Step;
@@ -136,10 +136,13 @@ impl Quorum {
     }
 
     fn begin_round(&mut self, id: ReadId, replication: &mut Replication) {
-        let retry_at = replication.now() + VOTER_RETRY_INTERVAL;
         self.last_round += 1;
         let (round_id, is_voter) = (RoundId(self.last_round), replication.peers.voters.is_active());
         let Some(read) = self.reads.get_mut(&id) else { return };
+        let asks_all = read.level != Level::Quorum || round_id.0 % ROUNDS_PER_FULL_ROUND == 0;
+        let spared = if asks_all { BTreeSet::new() } else { self.spare_voters.clone() };
+        let delay = if spared.is_empty() { VOTER_RETRY_INTERVAL } else { SPARE_VOTER_DELAY };
+        let retry_at = replication.now() + delay;
         read.admit_readers();
         // Reports of different rounds never count together, because readers may have joined since the earlier round.
         read.reports.clear();
@@ -177,7 +180,7 @@ impl Quorum {
         if round > 0 {
             replication.pause_writes(&post);
         }
-        let asked = self.send_to_voters(&request, &BTreeSet::new(), replication);
+        let asked = self.send_to_voters(&request, &spared, replication);
         // This node's own reply may have ended the round already.
         let is_open = |read: &&mut Box<QuorumRead>| {
             read.request.as_ref().is_some_and(|(open, _)| *open == round_id)
@@ -188,15 +191,15 @@ impl Quorum {
         }
     }
 
-    /// Sends a request to every voter that can be asked, this node included, except those that have replied. Returns
-    /// the voters that it went to.
+    /// Sends a request to every voter that can be asked, this node included, except the `skipped` ones. Returns
+    /// the voters that the request went to.
     fn send_to_voters(
         &mut self,
         request: &VoterRequest,
-        replied: &BTreeSet<usize>,
+        skipped: &BTreeSet<usize>,
         replication: &mut Replication,
     ) -> BTreeSet<usize> {
-        let voters = reachable(&replication.peers).filter(|(voter, _)| !replied.contains(voter));
+        let voters = reachable(&replication.peers).filter(|(voter, _)| !skipped.contains(voter));
         let voters = BTreeMap::from_iter(voters);
         for &link in voters.values().flatten() {
             request.put(self.outgoing.entry(link).or_default().requests.next_item());
@@ -249,6 +252,8 @@ impl Quorum {
             let is_everywhere =
                 lengths.len() == 1 || mistake!("the length of a like is not written back");
             let agreed = Agreed::on_length(lengths.last().map(|&&it| it).unwrap_or_default(), 1);
+            self.spare_voters =
+                (0..known.len()).filter(|it| !read.reports.contains_key(it)).collect();
             let (post, reader) = (read.post.clone(), read.readers.pop().expect("it has a reader"));
             self.forget_read(id);
             return self.answer_reader(&post, reader, agreed, is_everywhere, replication);

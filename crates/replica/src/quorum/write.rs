@@ -46,7 +46,7 @@ impl Quorum {
         let pending = &self.operations[&request];
         let read = match pending.writes.only() {
             Write::Like(Like { post, kind, user }, _) if kind.is_group() => {
-                Operation::group(post, kind, Some(user))
+                Operation::list(post, kind, Some(user))
             }
             Write::Like(like, Change::Action { action, seen, .. }) => {
                 mistake!("a write without a target starts with a guess" => if seen.is_none() {
@@ -67,7 +67,7 @@ impl Quorum {
                 }
             }
             Write::Floor(floor, ..) => {
-                Operation::list(floor.post().unwrap_or(PostId::ALL), Kind::LIKE)
+                Operation::list(floor.post().unwrap_or(PostId::ALL), Kind::LIKE, None)
             }
             Write::Like(..) | Write::Entry(..) => {
                 panic!("voters take only likes, unlikes and changes of floors")

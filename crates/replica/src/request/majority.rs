@@ -63,7 +63,8 @@ impl PostKey {
 /// A read from the voters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Operation {
-    pub(crate) level: Level,
+    /// How much its answer promises.
+    pub level: Level,
     pub(crate) post: PostKey,
     /// Whose length is wanted.
     pub(crate) user: Option<String>,
@@ -85,22 +86,10 @@ impl Operation {
         Self { level: Level::Linearizable, post: PostKey::new(post, kind), user, lists: false }
     }
 
-    /// Reads who likes a post. Always linearizable.
+    /// Reads who likes a post, or the choices of a group with those of `user`. Always linearizable.
     #[must_use]
-    pub fn list(post: PostId<'_>, kind: Kind<'_>) -> Self {
-        Self::group(post, kind, None)
-    }
-
-    /// Reads the choices of a group, with those of `user`. Always linearizable.
-    #[must_use]
-    pub fn group(post: PostId<'_>, group: Kind<'_>, user: Option<UserId<'_>>) -> Self {
-        Self { lists: true, ..Self::count(post, group, user) }
-    }
-
-    /// How much its answer promises.
-    #[must_use]
-    pub const fn level(&self) -> Level {
-        self.level
+    pub fn list(post: PostId<'_>, kind: Kind<'_>, user: Option<UserId<'_>>) -> Self {
+        Self { lists: true, ..Self::count(post, kind, user) }
     }
 }
 
@@ -115,7 +104,7 @@ pub struct Agreed {
     pub digest: Digest,
     /// Who likes the post. Set by [`Operation::list`].
     pub listing: Option<Listing>,
-    /// The choices of a group. Set by [`Operation::group`].
+    /// The choices of a group. Set by [`Operation::list`] for a group.
     pub kinds: Option<PostKinds>,
     /// How many rounds it took.
     pub rounds: u32,

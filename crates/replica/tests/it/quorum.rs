@@ -40,7 +40,7 @@ pub(crate) fn count() -> Operation {
 }
 
 fn list() -> Operation {
-    Operation::list(PostId::new("post").unwrap(), Kind::LIKE)
+    Operation::list(PostId::new("post").unwrap(), Kind::LIKE, None)
 }
 
 fn users(cluster: &mut Cluster, node: usize) -> Vec<String> {

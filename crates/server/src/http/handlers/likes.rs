@@ -322,7 +322,7 @@ async fn read_group(
     let (post, kinds, user) = (like.post, like.kind.into(), Some(like.user));
     Ok(match voters {
         Some(voters) => {
-            let agreed = api.agree(Operation::group(post, like.kind, user), voters.timeout).await?;
+            let agreed = api.agree(Operation::list(post, like.kind, user), voters.timeout).await?;
             agreed.kinds.expect("the read of a group returns its choices")
         }
         None => {
