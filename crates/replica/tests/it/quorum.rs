@@ -4,7 +4,7 @@ mod identities;
 mod choices;
 
 use likewise_replica::cluster::voters::Voters;
-use likewise_replica::limits::{Bounds, COPIES_TIMEOUT};
+use likewise_replica::limits::{Bounds, COPIES_TIMEOUT, SPARE_VOTER_DELAY};
 use likewise_replica::message::Message;
 use likewise_replica::message::voter::{RoundId, VoterRequest};
 use likewise_replica::request::majority::{Consistency, Level, Operation, PostKey, ReplyStatus};
@@ -94,6 +94,23 @@ fn an_uncontended_count_takes_one_round_trip_and_constant_bytes() {
         assert_eq!(cluster.now - began, Duration::from_micros(600) * round_trips);
         cluster.run_until_equal();
     }
+}
+
+#[test]
+fn a_quorum_read_asks_the_quickest_majority_and_waits_only_once_for_a_lost_voter() {
+    let mut cluster = Cluster::voting(3, 3);
+    let read = |cluster: &mut Cluster| {
+        let sent = |it: &Cluster| it.nodes[0].replica.quorum_status().unwrap().metrics.bytes_sent;
+        let (began, before) = (cluster.now, sent(cluster));
+        cluster.execute(0, Operation::length(Level::Quorum, like("ann"))).unwrap();
+        (cluster.now - began, sent(cluster) - before)
+    };
+    let (round_trip, bytes_to_both) = read(&mut cluster);
+    assert_eq!(read(&mut cluster), (round_trip, bytes_to_both / 2));
+    // Voter 1 was asked first, and so has replied first.
+    cluster.disconnect(0, 1);
+    assert_eq!(read(&mut cluster).0, SPARE_VOTER_DELAY + round_trip);
+    assert_eq!(read(&mut cluster).0, round_trip);
 }
 
 #[test]
