@@ -361,7 +361,7 @@ const CHECKED: &[Mistake] = &[
     Mistake { name: "a list is not the agreed one", run: (OneCopy, 14_950), found_by: &[POST] },
     Mistake {
         name: "the length of a like is not written back",
-        run: (OneCopy, 297),
+        run: (OneCopy, 531),
         found_by: &[LIKE],
     },
     Mistake {

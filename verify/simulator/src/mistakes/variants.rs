@@ -57,7 +57,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "--without last-move,loss,padding,snapshots,weak-disks",
     ),
     ("the feed sends the values in the journal", "--without padding"),
-    ("a wiped voter is active at once", "--without padding"),
     ("a new node is ready with the likes of one peer", "--without copies"),
     ("a node that is cut off calls itself current", "--without copies,merged"),
     ("a new node is ready before its copy is on disk", "--without copies,merged"),
@@ -93,8 +92,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "nothing is left of a vote that was taken back",
         "--without all-but-one-client,duplicates,weak-disks",
     ),
-    ("runs are counted", "--without local-writes"),
-    ("the length of a like is not written back", "--without padding"),
     ("a scan goes on in another process", "--without votes"),
     ("suspicion is not refuted", "--without all-but-ten-requests,tail"),
     ("a deletion is a floor at the clock", "--without batches,quorum-posts"),
@@ -103,4 +100,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "--without all-but-two-users,duplicates",
     ),
     ("only the last list binds", "--without all-but-one-client,padding,shards"),
+    ("runs are counted", "--without posts-at-once,tail"),
+    ("a wiped voter is active at once", "--without all-but-two-users,batches,merged"),
 ];

@@ -29,8 +29,9 @@ pub(crate) struct Confirmations {
     met: BTreeMap<usize, Voters>,
     /// Those that it has met on a disk that is lost.
     met_before_loss: BTreeMap<usize, Voters>,
-    /// What it held at the oldest unanswered request for a copy, by the connection of that request.
-    copies: BTreeMap<u64, Delta>,
+    /// What it held at the first request for a copy, by the connection and the generation of that request. A later request may be
+    /// answered by the copy that an earlier one has begun.
+    copies: BTreeMap<(u64, u64), Delta>,
 }
 
 impl Confirmations {
@@ -113,19 +114,20 @@ impl World {
             return;
         };
         // While slots move, the asking voter may drop what it has copied.
-        if matches!(message, Message::CopyState { .. })
+        if let Message::CopyState { generation, .. } = *message
             && self.moves.is_none()
             && let Some(end) = node.links.get(&link)
         {
             let held = || entries_in(&node.state, self.model.slots());
-            confirmations.copies.entry(end.connection).or_insert_with(held);
+            confirmations.copies.entry((end.connection, generation)).or_insert_with(held);
         }
     }
 
     /// A node sends a message. Checks that a copy ends only when the asking voter has all its likes.
     pub(super) fn check_copy(&mut self, machine: usize, end: ConnectionEnd, message: &Message) {
-        let Message::StateCopied { .. } = message else { return };
-        let held = self.machines[machine].confirmations.copies.remove(&end.connection);
+        let Message::StateCopied { generation, .. } = *message else { return };
+        let held =
+            self.machines[machine].confirmations.copies.get(&(end.connection, generation)).cloned();
         let (Some(held), Some(connection)) = (held, self.connections.get(&end.connection)) else {
             return;
         };
