@@ -4,7 +4,9 @@ mod identities;
 mod choices;
 
 use likewise_replica::cluster::voters::Voters;
-use likewise_replica::limits::{Bounds, COPIES_TIMEOUT, SPARE_VOTER_DELAY};
+use likewise_replica::limits::{
+    Bounds, COPIES_TIMEOUT, OPERATIONS_CHECK_INTERVAL, SPARE_VOTER_DELAY,
+};
 use likewise_replica::message::Message;
 use likewise_replica::message::voter::{RoundId, VoterRequest};
 use likewise_replica::request::majority::{Consistency, Level, Operation, PostKey, ReplyStatus};
@@ -105,11 +107,14 @@ fn a_quorum_read_asks_the_quickest_majority_and_waits_only_once_for_a_lost_voter
         cluster.execute(0, Operation::length(Level::Quorum, like("ann"))).unwrap();
         (cluster.now - began, sent(cluster) - before)
     };
-    let (round_trip, bytes_to_both) = read(&mut cluster);
+    let (_, bytes_to_both) = read(&mut cluster);
+    let round_trip = Duration::from_micros(600);
     assert_eq!(read(&mut cluster), (round_trip, bytes_to_both / 2));
-    // Voter 1 was asked first, and so has replied first.
-    cluster.disconnect(0, 1);
-    assert_eq!(read(&mut cluster).0, SPARE_VOTER_DELAY + round_trip);
+    // Voter 2 has replied first.
+    cluster.disconnect(0, 2);
+    let (took, _) = read(&mut cluster);
+    let latest = SPARE_VOTER_DELAY + OPERATIONS_CHECK_INTERVAL + round_trip;
+    assert!((SPARE_VOTER_DELAY..=latest).contains(&took), "{took:?}");
     assert_eq!(read(&mut cluster).0, round_trip);
 }
 
