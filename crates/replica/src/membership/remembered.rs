@@ -37,7 +37,7 @@ pub struct Remembered {
     pub is_inherited_peer: bool,
     /// Whether it has left by itself.
     pub has_left: bool,
-    /// Whether it has left because an operator has asked it to.
+    /// Whether the member has left at an operator's request.
     pub has_left_for_good: bool,
     /// How long it has been down, or how long ago it has left. `None` if it is active.
     pub gone_for: Option<Duration>,

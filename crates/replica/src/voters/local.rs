@@ -96,9 +96,9 @@ pub(crate) struct LocalVoter {
     is_complete: bool,
     /// Whether the next batch is to save voter identities.
     pub(crate) has_unsaved: bool,
-    /// Identities on their way to the disk, each with whether it is really written.
+    /// Identities on their way to the disk, each with whether its batch writes them. A batch does so only if `is_bound`.
     saving: VecDeque<(BatchId, PersistedIdentities, bool)>,
-    /// Whether the list [binds](super::lists) this node, so that it writes its identities.
+    /// Whether the list [binds](super::lists) this node. Only a bound node writes identities to the disk.
     is_bound: bool,
     /// Whether `durable` was really written.
     pub(super) is_durably_bound: bool,

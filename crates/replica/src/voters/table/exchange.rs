@@ -1,7 +1,7 @@
 //! Which voter identities this node tells and believes, and which voters it copies from.
 //!
 //! Each voter tells the identities that it knows when a link opens, and again whenever they have changed and the change is on
-//! its disk. Only a voter whose list does not [bind](crate::voters::lists) it yet tells identities that it has not saved.
+//! its disk. A voter tells unsaved identities only until its list [binds](crate::voters::lists).
 //!
 //! Suppose that voter A confirms a write, loses its disk, and copies the state of B before B has the write. If B then confirms
 //! too, the writer would count two confirmations for a write that only B has. But B tells A's new identity before it confirms,
