@@ -5,6 +5,9 @@ use utoipa::ToSchema;
 
 use crate::time::At;
 
+/// The most lines in [`BulkAnswer::unchanged`]. A request of 1 MiB has fewer lines.
+pub const UNCHANGED_LINES_MAX: usize = 50_000;
+
 /// The result of a like or unlike.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Written)]
@@ -24,7 +27,7 @@ pub struct WrittenAnswer<'a> {
     /// produced; later writes may have changed it since.
     #[schema(maximum = 9_007_199_254_740_991i64)]
     pub version: u64,
-    /// Whether this request changed anything. Absent with consistency `quorum` or `linearizable`: deciding which of two
+    /// Whether this request changed anything. An unlike that finds no like reports no change. Absent with consistency `quorum` or `linearizable`: deciding which of two
     /// concurrent requests for the same version made the change would need consensus.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub changed: Option<bool>,
@@ -65,17 +68,25 @@ pub struct BulkAnswer {
     /// Accepted lines without effect, because their `seen` is from before a clear or a deletion. Absent if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub void: u64,
-    /// Invalid lines, which were skipped.
+    /// Lines that were skipped, because they are invalid, or because their post is deleted or their user is erased.
     pub rejected: u64,
     /// The first 100 rejected lines.
     pub errors: Vec<LineError>,
+    /// The numbers of the first 50,000 lines that have changed nothing, the rejected lines included. Only with
+    /// `list=unchanged`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unchanged: Option<Vec<u64>>,
 }
 
 /// Why a line was rejected.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct LineError {
     /// The line number, or the position in the array, starting at 1.
     pub line: u64,
+    /// The problem type that a single click would get, such as `/problems/post-deleted`. Stable for programs.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub r#type: String,
     /// What is wrong with the line, and how to fix it.
     pub detail: String,
 }

@@ -2,6 +2,7 @@
 //!
 //! [`failover`] chooses the node for a request, and [`trust`] defines which TLS certificates the client accepts.
 
+use std::cell::Cell;
 use std::io;
 use std::time::Duration;
 
@@ -189,7 +190,21 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the whole request.
     pub(crate) fn write_lines(&self, path: &str, lines: &[u8]) -> Result<BulkAnswer, ClientError> {
-        self.ask_patiently(NO_MAJORITY, |url| self.write_lines_at(url, path, lines))
+        self.write_lines_counted(path, lines).0
+    }
+
+    /// Like [`Self::write_lines`], and also returns how often the request was sent.
+    pub(crate) fn write_lines_counted(
+        &self,
+        path: &str,
+        lines: &[u8],
+    ) -> (Result<BulkAnswer, ClientError>, u32) {
+        let attempts = Cell::new(0);
+        let answer = self.ask_patiently(NO_MAJORITY, |url| {
+            attempts.update(|attempts| attempts + 1);
+            self.write_lines_at(url, path, lines)
+        });
+        (answer, attempts.get())
     }
 
     /// Like [`Self::write_lines`], for lines that a node must not get without some `earlier` lines, which were written at

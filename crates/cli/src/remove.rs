@@ -2,10 +2,8 @@
 //!
 //! The likes are selected from a fresh backup, which has the version of each like together with its time. Each unlike names
 //! that version, so it changes nothing if the user has clicked since. The file of saved likes is complete before the first
-//! unlike, and the unlikes are made from that file.
+//! unlike, and the [`unlikes`] are made from that file.
 
-use std::fs::File;
-use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
@@ -21,10 +19,11 @@ use likewise_state::value::Time;
 
 use crate::bulk::download;
 use crate::bulk::kinds::listed_kinds;
-use crate::bulk::writer::Writer;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::output::{joined_lines, note, print, print_and_go_on};
+
+mod unlikes;
 
 /// The likes that the command shows as examples.
 const EXAMPLES_MAX: usize = 10;
@@ -95,20 +94,7 @@ pub(crate) fn run(args: &RemoveArgs) -> Result<(), ClientError> {
     file.publish()?;
     let import = format!("likewise import {name}{}", flags_of(&args.node));
     print_and_go_on(format!("saved {likes}; this command brings them back:\n  {import}\n"))?;
-
-    let mut writer = Writer::new(&client, "/v1/likes");
-    let sent = unlike_all(&name, saved, &mut writer);
-    let tally = writer.tally;
-    let progress = format!("at least {} of {likes} are removed; keep {name}", tally.changed);
-    sent.map_err(|cause| cause.after(progress.clone()))?;
-    if let Some(cause) = tally.first_rejection() {
-        let rejected = counted(tally.rejected.count, "unlike");
-        let problem = format!("the node has rejected {rejected}: {}", sanitized(&cause));
-        return Err(ClientError::Refusal(problem).after(progress));
-    }
-    let exception =
-        if tally.changed < selected { ", except those that have changed meanwhile" } else { "" };
-    print(format!("removed {likes}{exception}\n"))
+    print(unlikes::run(&client, &name, saved)? + "\n")
 }
 
 /// Counts the likes that match, and prints some of them. The file gets the lines that bring the likes back after their unlikes.
@@ -146,7 +132,8 @@ fn select(
             let at = line.at.map_or_else(|| "-".to_owned(), |at| args.period.shown(at));
             examples.push(format!("{at:<20}  {}", line.describe()));
         }
-        line.raising_to(value.length().value() + 2).write(&mut lines);
+        // With the new version itself as `seen`, the line repeats an earlier like, whose time and kind stay as they are.
+        Line { seen: Some(value.length().value() + 2), ..line }.yielding().write(&mut lines);
         if lines.len() >= BLOCK_BYTES {
             save(&mut lines)?;
         }
@@ -173,18 +160,6 @@ fn check_spelling(listed: &KindList, kind: Kind<'_>) -> Result<(), ClientError> 
         "nothing was removed, because the node would take the kind {stored} of a selected like for {other}; \
          restart the node without --kinds for this command, or select another --kind"
     )))
-}
-
-/// Sends an unlike for each line of the saved file.
-fn unlike_all(name: &str, saved: File, writer: &mut Writer<'_>) -> Result<(), ClientError> {
-    let unread = || ClientError::file(format!("read {name}"));
-    for text in BufReader::new(saved).lines() {
-        let text = text.map_err(unread())?;
-        let like: Line<'_> = serde_json::from_str(&text).map_err(|error| unread()(error.into()))?;
-        let selected_version = like.version().saturating_sub(2);
-        writer.push(&Line { liked: false, seen: Some(selected_version), at: None, ..like })?;
-    }
-    writer.flush()
 }
 
 /// The flags that lead another command to the same node.

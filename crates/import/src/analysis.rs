@@ -8,12 +8,14 @@ use std::ops::ControlFlow;
 
 use jiff::Timestamp;
 use likewise_access::kinds::KindList;
+use likewise_state::id::IdError;
 
 use crate::analysis::filter::Filter;
 use crate::analysis::history::History;
 use crate::analysis::summary::{Rejected, Summary};
+use crate::cells::names::Names;
 use crate::cells::row::Row;
-use crate::doubt::refusal;
+use crate::doubt::{Doubt, refusal};
 use crate::fault::Fault;
 use crate::like::Line;
 use crate::plan::Plan;
@@ -81,6 +83,9 @@ impl Analysis {
         if pass.summary.likes == 0 && !(plan.removes_likes && pass.summary.unlikes > 0) {
             return Err(pass.summary.without_likes(layout.unit()));
         }
+        if let Some(error) = &pass.summary.invalid_kind {
+            return Err(refusal(&[doubt_about_kind(error, &plan, &Names::new(&pass.names))]));
+        }
         let mut analysis = Self { layout, plan, pass, now };
         repeats::compare(&mut analysis, source, reading)?;
         Ok(analysis)
@@ -119,11 +124,11 @@ impl Analysis {
             && (has_group || summary.has_more_kinds || plan.is_export)
     }
 
-    /// Makes the second pass leave out the votes that a later row replaces by another choice.
+    /// Makes the votes without a version yield to the choices that a node has stored.
     ///
-    /// A write with `anew` never replaces another choice, because the node takes that choice for a click since the clear.
-    pub const fn keep_last_choices(&mut self) {
-        self.pass.history.keeps_last_choices = true;
+    /// The second pass then leaves out each vote that a later row replaces, because the later row would yield to it.
+    pub const fn yield_to_stored_votes(&mut self) {
+        self.pass.history.yields = true;
     }
 
     /// The second pass: calls `take` with the number of each row that is to be written, and its line.
@@ -147,6 +152,18 @@ impl Analysis {
             }
         }
         Ok(())
+    }
+}
+
+/// The doubt about a kind that takes no new likes, because it needs a colon in front.
+fn doubt_about_kind(error: &IdError, plan: &Plan, names: &Names<'_>) -> Doubt {
+    let doubt = Doubt::new(error.to_string());
+    match plan.kind.as_ref().filter(|kind| kind.is_column() && plan.map.is_empty()) {
+        Some(kind) => {
+            let prefixed = format!(":{{{}}}", names.flag(kind));
+            doubt.remedy("to put a colon in front of each kind", [("--kind", prefixed)])
+        }
+        None => doubt,
     }
 }
 

@@ -31,6 +31,9 @@ pub struct Line<'a> {
     /// The time of the like.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<At>,
+    /// `Some(false)` if the line must not replace the user's other choice.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replace: Option<bool>,
 }
 
 impl<'a> Line<'a> {
@@ -44,6 +47,7 @@ impl<'a> Line<'a> {
             liked: value.liked(),
             seen: Some(value.length().value()),
             at: value.at().map(At),
+            replace: None,
         }
     }
 
@@ -68,6 +72,13 @@ impl<'a> Line<'a> {
     pub fn raising_to(self, version: u64) -> Self {
         let is_undated = self.liked && self.at.is_none();
         Self { seen: Some(version - u64::from(!is_undated)), ..self }
+    }
+
+    /// The same line, which leaves any other choice of its user alone. A line outside a group needs no such mark.
+    #[must_use]
+    pub fn yielding(self) -> Self {
+        let is_choice = self.group() != self.kind();
+        Self { replace: is_choice.then_some(false), ..self }
     }
 
     /// Of the lines for one post, group and user, a node keeps the one with the highest rank.
@@ -105,6 +116,9 @@ impl<'a> Line<'a> {
             to.extend_from_slice(b",\"at\":\"");
             TimeWriter::default().append(at, to);
             to.push(b'"');
+        }
+        if let Some(replace) = &self.replace {
+            field(to, ",\"replace\":", replace);
         }
         to.extend_from_slice(b"}\n");
     }

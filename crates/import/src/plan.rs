@@ -24,8 +24,8 @@ mod apply;
 
 pub(crate) use vocabulary::says_no;
 
-/// The columns of `likewise export`. It always writes the first four.
-const EXPORTED: [&str; 6] = ["post", "user", "liked", "seen", "kind", "at"];
+/// The columns of `likewise export` and `likewise remove`. Both always write the first four.
+const EXPORTED: [&str; 7] = ["post", "user", "liked", "seen", "kind", "at", "replace"];
 
 /// How rows become likes.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -50,6 +50,8 @@ pub(crate) struct Plan {
     pub(crate) removes_likes: bool,
     pub(crate) deleted: Vec<Test>,
     pub(crate) seen: Option<usize>,
+    /// The column that says whether a row with `seen` may replace the user's other choice.
+    pub(crate) replace: Option<usize>,
     /// Whether the file comes from `likewise export`, so that every value is what it says.
     pub(crate) is_export: bool,
     /// The columns without a use, and those about which the user wants no doubt.
@@ -160,6 +162,11 @@ impl<'a> Planner<'a> {
             let is_other = profile.has(|value| flag(value).is_some() && !is_digits(value));
             name == "seen" && is_bulk && !is_other && !profile.holds_times()
         });
+        if self.plan.seen.is_some() {
+            self.plan.replace = self.take_if(|name, profile| {
+                name == "replace" && profile.has_only(|value| flag(value).is_some())
+            });
+        }
         if self.plan.liked.is_none() {
             let named = self.take_if(|name, profile| {
                 name == "liked" && !profile.has_negative && !profile.holds_times()

@@ -333,6 +333,14 @@ impl Cluster {
         !self.0.members.lock().is_empty()
     }
 
+    /// Whether each other member that this node knows of, even one that is down, has said that it is of another shard.
+    #[must_use]
+    pub fn is_alone_in_shard(&self) -> bool {
+        let own = &self.0.node.own_shard().shard;
+        let is_of_other_shard = |member: &Member| member.shard.as_ref().is_some_and(|it| it != own);
+        self.0.members.lock().iter().all(is_of_other_shard)
+    }
+
     /// All known members: this node first, then the others sorted by name, those of its shard before those of other ones.
     #[must_use]
     pub fn members(&self) -> Vec<MemberView> {

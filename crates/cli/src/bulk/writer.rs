@@ -113,8 +113,15 @@ mod tests {
     #[test]
     fn rejected_lines_are_numbered_within_the_file() {
         let mut imported = Tally::default();
-        let error = |line| vec![LineError { line, detail: "no".to_owned() }];
-        let answer = BulkAnswer { accepted: 4, changed: 1, void: 0, rejected: 1, errors: error(2) };
+        let error =
+            |line| vec![LineError { line, detail: "no".to_owned(), ..LineError::default() }];
+        let answer = BulkAnswer {
+            accepted: 4,
+            changed: 1,
+            rejected: 1,
+            errors: error(2),
+            ..BulkAnswer::default()
+        };
         imported.add(&answer, &[11, 12, 14, 15, 16]);
         assert_eq!(imported.rejected.shown, [(12, "no".to_owned())]);
         assert_eq!((imported.lines, imported.accepted, imported.rejected.count), (5, 4, 1));
@@ -128,8 +135,15 @@ mod tests {
     fn lanes_add_up_and_describe_the_earliest_rejected_lines() {
         let lane = |first: u64| {
             let numbers: Vec<_> = (first..300).step_by(2).collect();
-            let errors = (1..=100).map(|line| LineError { line, detail: String::new() }).collect();
-            let answer = BulkAnswer { accepted: 30, changed: 2, void: 1, rejected: 120, errors };
+            let errors = (1..=100).map(|line| LineError { line, ..LineError::default() }).collect();
+            let answer = BulkAnswer {
+                accepted: 30,
+                changed: 2,
+                void: 1,
+                rejected: 120,
+                errors,
+                unchanged: None,
+            };
             let mut lane = Tally::default();
             lane.add(&answer, &numbers);
             lane

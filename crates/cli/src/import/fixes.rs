@@ -121,5 +121,6 @@ fn owned(line: &Line<'_>) -> Line<'static> {
         liked: line.liked,
         seen: line.seen,
         at: line.at,
+        replace: line.replace,
     }
 }

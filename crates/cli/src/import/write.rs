@@ -27,8 +27,8 @@ pub(super) fn run(
     source: &Source,
     analysis: &mut Analysis,
 ) -> Result<(), ClientError> {
-    if args.anew {
-        analysis.keep_last_choices();
+    if !args.again {
+        analysis.yield_to_stored_votes();
     }
     let path = if args.anew { "/v1/likes?anew=all" } else { "/v1/likes" };
     let mut imported = Tally { rejected: analysis.rejected().clone(), ..Tally::default() };

@@ -4,8 +4,8 @@
 //! while the backup was written. The merged likes take as much memory as they take on a node.
 //!
 //! Only the floors of the named posts and users are overruled. A like that is also under another floor stays removed,
-//! unless wrong clocks have made that floor too low. An unlike between the deletion and the restore has found no like
-//! and left no entry, so the like comes back.
+//! unless wrong clocks have made that floor too low. An unlike of a post that is still deleted leaves no entry, so
+//! that like comes back.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;

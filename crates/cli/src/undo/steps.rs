@@ -70,6 +70,7 @@ mod tests {
                 liked: version % 2 == 1,
                 seen: Some(version),
                 at: None,
+                replace: None,
             };
             (Label::Saved(moment), line)
         };

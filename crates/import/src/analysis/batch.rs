@@ -45,6 +45,7 @@ pub fn for_each_batch(
     let read = analysis.for_each_line(source, Some, |number, mut line: Line<'_>| {
         if again {
             line.seen = None;
+            line.replace = None;
         }
         let lane = lane_of(&line.post, lanes);
         let batch = &mut batches[lane];

@@ -44,8 +44,8 @@ pub(crate) struct History {
     pub(super) changing: HashSet<u64, RandomState>,
     /// In the order of the file.
     steps: Vec<Step>,
-    /// Whether the choices that later rows replace are left out.
-    pub(super) keeps_last_choices: bool,
+    /// Whether the votes yield to stored choices. The choices that later rows replace are then left out.
+    pub(super) yields: bool,
 }
 
 /// One of several rows of a like.
@@ -182,7 +182,7 @@ impl History {
         let version = match self.steps.binary_search_by_key(&number, |step| step.number) {
             Ok(index) => {
                 let step = self.steps[index];
-                if step.version == 0 || (step.is_replaced && self.keeps_last_choices) {
+                if step.version == 0 || (step.is_replaced && self.yields) {
                     return None;
                 }
                 if line.is_abstention() {
@@ -195,7 +195,8 @@ impl History {
             Err(_) if plan.removes_likes && !line.is_abstention() => 2,
             Err(_) => return None,
         };
-        Some(line.raising_to(version.into()))
+        let line = line.raising_to(version.into());
+        Some(if self.yields { line.yielding() } else { line })
     }
 
     pub(super) fn digest(&self, value: impl Hash) -> u32 {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use likewise_state::id::{IdError, Kind};
 use likewise_state::value::Time;
 
 use crate::fault::Fault;
@@ -39,6 +40,8 @@ pub(crate) struct Summary {
     /// The likes of each kind that has any row, and whether there are more kinds.
     pub(crate) kinds: BTreeMap<String, u64>,
     pub(crate) has_more_kinds: bool,
+    /// The first reason why a node would refuse the kind of a new like.
+    pub(crate) invalid_kind: Option<IdError>,
     /// The first likes, as JSON.
     pub(crate) examples: Vec<serde_json::Value>,
 }
@@ -69,6 +72,10 @@ impl Summary {
             return;
         }
         self.likes += 1;
+        // As at the node, only a line with an odd `seen` repeats a stored like, whose kind may be any.
+        if self.invalid_kind.is_none() && line.kind.is_some() && line.seen.unwrap_or(0) % 2 == 0 {
+            self.invalid_kind = Kind::new(line.kind()).and_then(Kind::check_for_new_like).err();
+        }
         match line.at.map(|at| at.0) {
             Some(at) => {
                 let (earliest, latest) = self.times.unwrap_or((at, at));

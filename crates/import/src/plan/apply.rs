@@ -52,6 +52,7 @@ impl Plan {
                 liked: false,
                 seen: None,
                 at,
+                replace: None,
             };
             return Ok(self.mapped_group().map(none));
         }
@@ -60,7 +61,8 @@ impl Plan {
         let seen =
             self.seen.and_then(|column| row.cell(column).value()).map(str::parse).transpose();
         let seen = seen.map_err(|_| "its `seen` is not a version, an integer from 0")?;
-        let line = Line { post, user, kind, liked, seen, at: time()? };
+        let replace = self.replace.and_then(|column| words::flag(row.cell(column).value()?));
+        let line = Line { post, user, kind, liked, seen, at: time()?, replace };
         let like =
             Like::new(&line.post, line.kind(), &line.user).map_err(|error| error.to_string())?;
         if liked {
@@ -94,7 +96,7 @@ impl Plan {
             _ => Some(self.mapped_group().or_else(|| self.only_mapped_kind())?.into()),
         };
         let at = self.time_of(row, now).unwrap_or_default();
-        Some((column, Line { post, user, kind, liked: false, seen: None, at }))
+        Some((column, Line { post, user, kind, liked: false, seen: None, at, replace: None }))
     }
 
     /// Whether the plan leaves out the rows that have this cell in this column, or takes them for unlikes.

@@ -20,6 +20,7 @@ mod scores;
 mod shards;
 mod streams;
 mod times;
+mod unlikes;
 pub(crate) mod visitors;
 
 use client::{Client, Served};

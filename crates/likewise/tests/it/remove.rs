@@ -1,9 +1,10 @@
 //! `likewise remove` against a model, while users click and posts are deleted between its selection and its unlikes.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::Path;
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::{fs, io};
 
 use likewise_harness::client::{agent, send};
 use likewise_harness::command::{Ended, output};
@@ -138,7 +139,10 @@ fn run_in(folder: &Path, arguments: &[&str]) -> Ended {
 /// Runs the command that a removal has printed.
 fn bring_back(folder: &Path, removal: &Ended) {
     let command = removal.stdout.lines().find_map(|line| line.strip_prefix("  likewise "));
-    let ended = run_in(folder, &Vec::from_iter(command.unwrap().split(' ')));
+    let ended = run_in(
+        folder,
+        &Vec::from_iter(command.unwrap().split(' ').map(|it| it.trim_matches('\''))),
+    );
     assert_eq!(ended.code, Some(0), "{ended:?}");
 }
 
@@ -171,7 +175,10 @@ fn play_round(site: &Mutex<Site>, node: &str) -> usize {
         if request.head.starts_with("POST /v1/likes")
             && let Some(steps) = steps.lock().unwrap().take()
         {
-            assert_eq!(files_in(folder.path()), 1, "the likes are saved first");
+            let files = fs::read_dir(folder.path()).unwrap().map(|file| file.unwrap().path());
+            let saved = files.filter(|path| path.extension().unwrap() == "jsonl");
+            let lines = saved.map(|path| fs::read_to_string(path).unwrap().lines().count());
+            assert_eq!(Vec::from_iter(lines), [selected.len()], "the likes are saved first");
             site.lock().unwrap().change(steps);
         }
         request.forward()
@@ -189,16 +196,15 @@ fn play_round(site: &Mutex<Site>, node: &str) -> usize {
         };
         assert_eq!(files_in(folder.path()), selected.len().min(1));
         if !selected.is_empty() {
+            let last = removal.stdout.lines().last().unwrap();
+            assert!(last.starts_with(&format!("removed {} like", untouched.len())), "{last}");
+        }
+        if !untouched.is_empty() {
             bring_back(folder.path(), &removal);
         }
-        // The import returns what the removal took. A like that its user has changed too is left to the versions.
-        let (mut found, site) = (stored(node), &mut *site.lock().unwrap());
-        let mut expected = std::mem::replace(&mut site.likes, found.clone());
-        expected.extend(untouched);
-        for likes in [&mut found, &mut expected] {
-            likes.retain(|key, _| !touched.contains_key(key));
-        }
-        assert_eq!(found, expected, "{flags:?}");
+        let site = &mut *site.lock().unwrap();
+        site.likes.extend(untouched);
+        assert_eq!(stored(node), site.likes, "{flags:?}");
         touched.len()
     })
 }
@@ -216,6 +222,35 @@ fn a_removal_takes_exactly_the_selected_likes_that_nobody_has_changed_since() {
         }
     }
     assert!(changed_during_removals > 20, "only {changed_during_removals} clicks met a removal");
+}
+
+#[test]
+fn the_file_keeps_the_likes_that_a_request_without_an_answer_may_have_removed() {
+    // With a second URL, the command repeats the request, and otherwise it fails.
+    for (has_second_url, code) in [(true, 0), (false, 1)] {
+        let (node, folder) =
+            (Node::start("unused".as_ref(), &["--in-memory"]), tempfile::tempdir().unwrap());
+        output(&node.url, &["like", "bread", "ann"]);
+        let before = stored(&node.url);
+        let is_first = AtomicBool::new(true);
+        let lose_first_answer = |request: &mut proxy::Request| {
+            if request.head.starts_with("POST /v1/likes") && is_first.swap(false, Ordering::SeqCst)
+            {
+                return io::copy(&mut request.send_to_node()?, &mut io::sink()).map(drop);
+            }
+            request.forward()
+        };
+        proxy::scoped(&node.url, lose_first_answer, |url| {
+            let url = &if has_second_url { format!("{url},{}", node.url) } else { url.to_owned() };
+            let removal =
+                run_in(folder.path(), &["remove", "--yes", "--prefix", "b", "--url", url]);
+            let said = format!("{}{}", removal.stdout, removal.stderr);
+            assert!(removal.code == Some(code) && said.contains("keeps 1 further like"), "{said}");
+            assert!(stored(&node.url).is_empty());
+            bring_back(folder.path(), &removal);
+            assert_eq!(stored(&node.url), before);
+        });
+    }
 }
 
 #[test]

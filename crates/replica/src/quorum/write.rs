@@ -26,6 +26,7 @@ use crate::request::answer::Durable;
 use crate::request::error::RequestError;
 use crate::request::id::{Origin, RequestId};
 use crate::request::majority::{Agreed, Operation};
+use crate::request::memory::Memory;
 use crate::request::write::{
     Change, Refusal, Write, Writes, Written, is_past_deletion, target, unlike_of_choice,
 };
@@ -48,7 +49,7 @@ impl Quorum {
             Write::Like(Like { post, kind, user }, _) if kind.is_group() => {
                 Operation::list(post, kind, Some(user))
             }
-            Write::Like(like, Change::Action { action, seen, .. }) => {
+            Write::Like(like, Change::Action { action, seen, is_stored, .. }) => {
                 mistake!("a write without a target starts with a guess" => if seen.is_none() {
                     let guess = replication.state.length(like).target(action).unwrap_or_default();
                     let mut entry = Delta::default();
@@ -56,7 +57,12 @@ impl Quorum {
                     replication.merge(&entry);
                 });
                 let state = &replication.state;
-                match seen.map(|_| decide(like, action, seen, CausalLength::UNTOUCHED, state)) {
+                // Without room for a new entry, a stored unlike must first learn whether there is a like to remove.
+                let has_room = !is_stored || replication.runtime.memory == Memory::Available;
+                match seen
+                    .filter(|_| has_room)
+                    .map(|_| decide(like, action, seen, CausalLength::UNTOUCHED, state))
+                {
                     Some(Ok(length)) => return self.write_target(request, length, replication),
                     // This node's own length may be outdated, and the voters may know of a reopening or a clear.
                     None
@@ -86,7 +92,7 @@ impl Quorum {
     ) {
         let pending = self.operations.get_mut(&request).expect("the request has just been read");
         let asked = pending.writes.clone();
-        let Write::Like(like, Change::Action { action, seen, .. }) = asked.only() else {
+        let Write::Like(like, Change::Action { action, seen, is_stored, .. }) = asked.only() else {
             return self.write(request, asked, None, replication);
         };
         // A majority may be in one zone. So even a write that changes nothing waits for the copies that its answer promises.
@@ -107,7 +113,10 @@ impl Quorum {
             };
         }
         let needs_zones = needs_zones && agreed.length != CausalLength::UNTOUCHED;
-        match decide(like, action, seen, agreed.length, &replication.state) {
+        let state = &replication.state;
+        let seen =
+            if is_stored { seen_for_storing(like, seen, agreed.length, replication) } else { seen };
+        match decide(like, action, seen, agreed.length, state) {
             Ok(length) if length != agreed.length || !is_everywhere || needs_zones => {
                 self.write_target(request, length, replication);
             }
@@ -201,6 +210,24 @@ impl Quorum {
         }
         self.finish(request, result, replication);
     }
+}
+
+/// The `seen` that gives a stored unlike its target, if a majority has the length `agreed`.
+fn seen_for_storing(
+    like: Like<'_>,
+    seen: Option<CausalLength>,
+    agreed: CausalLength,
+    replication: &Replication,
+) -> Option<CausalLength> {
+    let floors = replication.state.floors_of(like);
+    if agreed != floors.length() || floors.deleted().is_some() {
+        return seen;
+    }
+    // The user has no entry. A plain unlike of such a like writes nothing.
+    if replication.runtime.memory != Memory::Available {
+        return None;
+    }
+    seen.or_else(|| agreed.next_round())
 }
 
 /// The target of a like or unlike. `agreed` is the length at a majority, or untouched if the voters were not asked.

@@ -31,12 +31,13 @@
 //! A [`quorum` write](crate::quorum) arrives here as an entry, which is no click and never runs again.
 //!
 //! Under the same conditions, a vote that has won a [tie](super::ties) is *lifted* to the next round. Otherwise that vote
-//! keeps its outcome, because its wish is met.
+//! keeps its outcome, because its wish is met. If the winner was meant to yield, the loser is lifted instead, at any time.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use likewise_state::delta::Delta;
 use likewise_state::id::{PostId, UserId};
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
@@ -79,7 +80,8 @@ impl Replication {
         let is_of_unknown_age = writes.client.is_none() && self.now() < self.waking_until;
         let redo_until = if is_of_unknown_age { Duration::ZERO } else { self.now() + REDO_TIME };
         self.first_runs += 1;
-        FirstRun { number: self.first_runs, writes, redo_until, ties: BTreeSet::new() }
+        let (ties, overruled) = (BTreeSet::new(), Delta::default());
+        FirstRun { number: self.first_runs, writes, redo_until, ties, overruled }
     }
 
     /// Goes on with a request that has its copies, after this node has merged a report that may concern it. Answers the
@@ -99,13 +101,20 @@ impl Replication {
                     again.add(write.lifted_from(value))
                 }
                 Rerun::Lift(_) => continue,
-                _ if is_answered && (may_change || is_harmless) => again.add(write),
+                _ if is_answered && may_change => again.add(write),
+                // The entry of a stored unlike could beat a like that the user has given meanwhile.
+                _ if is_answered && is_harmless => again.add(write.without_storing()),
                 _ => {
                     outcomes[position] = Err(Refusal::NotRedone);
                     continue;
                 }
             }
             redone.push((position, rerun));
+        }
+        for (choice, value) in first_run.overruled.likes() {
+            if answered.contains(self.state.slot(choice.post)) {
+                again.push_entry(choice, value);
+            }
         }
         if again.is_empty() {
             return self.answer(origin, Answer::written(outcomes));

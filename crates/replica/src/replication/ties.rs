@@ -7,15 +7,20 @@
 //!
 //! So a peer [reports](super::write_set) the loser of a tie, and the writer [lifts](super::redo) its vote to the next round.
 //! A peer knows the loser only until it has merged the winner. If that one report is lost or late, the version stays.
+//!
+//! An imported vote [yields](crate::request::write::Writes::push_yielding) to the user's other choice. At a node that has missed
+//! that choice, the imported vote can win a tie too. The writer then lifts the loser, so that the user's choice comes back.
 
 use std::collections::BTreeMap;
 
 use likewise_state::delta::Delta;
 use likewise_state::exclusive;
 use likewise_state::id::{Kind, Like, PostId, UserId};
+use likewise_state::state::State;
 use likewise_state::value::Value;
 
 use super::pending_copies::PendingCopies;
+use crate::request::write::Write;
 
 /// Whether a vote beats another entry of its user and group only by its name.
 pub(super) fn wins_tie(
@@ -30,8 +35,8 @@ pub(super) fn wins_tie(
         && of_vote > of_rival
 }
 
-/// Marks each waiting plain vote that has won a tie against a reported entry. O(waiting writes) if any choice is reported.
-pub(super) fn mark_ties(pending: &mut PendingCopies, reported: &Delta) {
+/// Notes each tie that a waiting vote has won against a reported entry. O(waiting writes) if any choice is reported.
+pub(super) fn mark_ties(pending: &mut PendingCopies, reported: &Delta, state: &State) {
     let choices = reported.likes().filter(|(like, _)| like.kind.is_choice());
     let rivals: BTreeMap<_, _> = choices.map(|rival| (group_of(rival.0), rival)).collect();
     if rivals.is_empty() {
@@ -39,15 +44,19 @@ pub(super) fn mark_ties(pending: &mut PendingCopies, reported: &Delta) {
     }
     for (first_run, outcomes) in pending.first_runs_mut() {
         for (position, (write, outcome)) in first_run.writes.iter().zip(outcomes).enumerate() {
+            let (Write::Like(vote, change), Ok(written)) = (write, outcome) else { continue };
+            let Some(&(rival, entry)) = rivals.get(&group_of(vote)) else { continue };
             // A vote that was only repeated keeps its version.
-            if let Ok(written) = outcome
-                && written.is_new
-                && write.is_plain_click()
-                && let Some(vote) = write.entry().like()
-                && let Some(&rival) = rivals.get(&group_of(vote))
-                && wins_tie((vote, written.value), rival)
-            {
+            if !written.is_new || !wins_tie((vote, written.value), (rival, entry)) {
+                continue;
+            }
+            if write.is_plain_click() {
                 first_run.ties.insert(position);
+            } else if change.yields()
+                && state.value(vote) == written.value
+                && let Some(lifted) = entry.length().next_round()
+            {
+                first_run.overruled.push(rival, Value::new(lifted, entry.at()));
             }
         }
     }

@@ -51,6 +51,9 @@ const READ: u8 = 0;
 const WRITE: u8 = 1;
 /// A set of slots follows, and then the question about them.
 const WITHIN: u8 = 2;
+/// Like [`WRITE`], with writes that yield. A node of release 0.10.0 replies that it can't answer this question. It would
+/// close the link if it found such a write under [`WRITE`].
+const WRITE_YIELDING: u8 = 3;
 
 /// Whether an encoded message has replies, or questions that do not begin with writes to posts. That is a quick guess at
 /// how much work the message is: writes can still follow.
@@ -198,7 +201,7 @@ impl Question {
     pub(crate) fn write(writes: &Writes, slots: Slots) -> Self {
         // The time and the trace context come before the writes.
         let mut bytes = Vec::with_capacity(writes.bytes() + 64);
-        bytes.push(WRITE);
+        bytes.push(if writes.has_yielding() { WRITE_YIELDING } else { WRITE });
         writes.put(&mut bytes);
         let is_repeatable =
             writes.are_repeatable() || mistake!("a write without a version is sent again");
@@ -267,8 +270,10 @@ impl<'a> Received<'a> {
         let mut reader = Reader::new(question);
         match reader.byte()? {
             READ => Ok((slots, Self::Read(reader.rest()))),
-            WRITE => Ok((slots, Self::Write(Writes::read(&mut reader)?))),
-            found => Err(reader.error(DecodeCause::UnknownVersion { found, known: WITHIN })),
+            WRITE | WRITE_YIELDING => Ok((slots, Self::Write(Writes::read(&mut reader)?))),
+            found => {
+                Err(reader.error(DecodeCause::UnknownVersion { found, known: WRITE_YIELDING }))
+            }
         }
     }
 }

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use likewise_replica::limits::{Bounds, PAUSE_BETWEEN_INPUTS, REDO_TIME};
 use likewise_replica::request::client::Client;
 use likewise_replica::request::condition::{Condition, Replaces};
+use likewise_replica::request::majority::Level;
 use likewise_replica::request::memory::Memory;
 use likewise_replica::request::write::{Refusal, Written};
 use likewise_state::floor::{Floor, FloorChange};
@@ -15,6 +16,7 @@ use likewise_state::value::Time;
 
 use super::cluster::Cluster;
 use super::copies::{in_zone, start, two_shards};
+use super::quorum::by_majority;
 use super::*;
 
 /// The node that takes the earlier clicks, the peer that has all clicks, and the node that is cut off from the first.
@@ -146,6 +148,104 @@ fn a_vote_that_is_late_or_names_its_version_is_not_lifted() {
         cluster.run_for(delay);
         cluster.resume_disk(LAGGING);
         assert_eq!(summary(outcome(&mut cluster, LAGGING, request)), (1, true, 1));
+    }
+}
+
+fn stored_unlike(kind: &str, seen: Option<u64>) -> Writes {
+    let mut writes = Writes::default();
+    writes.push_stored_unlike(of_ann(kind), seen.and_then(CausalLength::new));
+    writes
+}
+
+/// A stored unlike of the default kind, with a level or without one.
+fn unlike_at(level: Option<Level>, seen: Option<u64>) -> Writes {
+    let unlike = stored_unlike("like", seen);
+    match level {
+        Some(level) => by_majority(level, unlike),
+        None => unlike,
+    }
+}
+
+fn imported(kind: &str) -> Writes {
+    let mut writes = Writes::default();
+    writes.push_yielding(of_ann(kind), Likes, CausalLength::UNTOUCHED, Time::new(1));
+    writes
+}
+
+#[test]
+fn a_stored_unlike_beats_an_imported_like_at_every_level_and_reports_no_change() {
+    for (level, seen) in
+        [None, Some(Level::Quorum)].into_iter().flat_map(|it| [(it, None), (it, Some(1))])
+    {
+        let mut cluster = after_missed(&[]);
+        let unlike = unlike_at(level, seen);
+        assert_eq!(
+            summary(commit(&mut cluster, AHEAD, unlike)),
+            (2, false, 0),
+            "{level:?} {seen:?}"
+        );
+        commit(&mut cluster, LAGGING, imported("like")).unwrap();
+        assert_eq!(final_version(&mut cluster, "like").value(), 2);
+    }
+}
+
+#[test]
+fn a_stored_unlike_removes_each_like_that_its_node_has_missed() {
+    for (missed, version) in [(LIKED, 2), (&[UNLIKED, LIKED].concat(), 4)] {
+        let mut cluster = after_missed(missed);
+        commit(&mut cluster, LAGGING, stored_unlike("like", None)).unwrap();
+        assert_eq!(final_version(&mut cluster, "like").value(), version);
+    }
+}
+
+#[test]
+fn the_unlike_of_a_choice_is_not_stored_and_so_leaves_a_choice_that_its_node_has_missed() {
+    let mut cluster = after_missed(DOWNVOTED);
+    commit(&mut cluster, LAGGING, stored_unlike("vote:up", None)).unwrap();
+    assert!(final_version(&mut cluster, "vote:down").liked());
+}
+
+#[test]
+fn an_unlike_without_room_for_its_entry_succeeds_and_still_removes_a_missed_like() {
+    let cases = [(None, &[][..], 0), (None, LIKED, 2), (Some(Level::Quorum), &[], 0)];
+    for (level, missed, version) in cases {
+        for seen in [None, Some(1)] {
+            let mut cluster = after_missed(missed);
+            cluster.handle(LAGGING, Input::Memory(Memory::Full));
+            let (written, ..) = summary(commit(&mut cluster, LAGGING, unlike_at(level, seen)));
+            assert_eq!(written, version, "{level:?} {seen:?}");
+            assert_eq!(final_version(&mut cluster, "like").value(), version);
+        }
+    }
+}
+
+#[test]
+fn an_unlike_is_stored_above_a_clear_that_its_node_has_missed_unless_the_redo_is_late() {
+    for (delay, changes) in [(Duration::ZERO, 2), (REDO_TIME, 0)] {
+        let mut cluster = after_missed(&[]);
+        let post = Floor::Post(like("ann").post);
+        let cleared = commit(&mut cluster, AHEAD, change_floor(post, FloorChange::Clear)).unwrap();
+        cluster.nodes[LAGGING].disk_is_paused = true;
+        let request = cluster.write_all(LAGGING, stored_unlike("like", None));
+        cluster.run_for(delay);
+        cluster.resume_disk(LAGGING);
+        outcome(&mut cluster, LAGGING, request).unwrap();
+        let version = final_version(&mut cluster, "like");
+        assert_eq!(version.without(cleared.value.length()).value(), changes);
+    }
+}
+
+#[test]
+fn an_imported_vote_yields_to_a_choice_even_if_its_node_has_missed_that_choice() {
+    let removed = &[("vote:down", Likes), ("vote:", Unlike)];
+    for (clicks, is_downvoted) in [(DOWNVOTED, true), (removed, false)] {
+        for node in [AHEAD, LAGGING] {
+            let mut cluster = after_missed(clicks);
+            commit(&mut cluster, node, imported("vote:up")).unwrap();
+            let at_peer = |kind| cluster.nodes[PEER].state.length(of_ann(kind)).liked();
+            assert_eq!([at_peer("vote:down"), at_peer("vote:up")], [is_downvoted, false]);
+            assert_eq!(final_version(&mut cluster, "vote:down").liked(), is_downvoted);
+        }
     }
 }
 

@@ -34,7 +34,7 @@ pub struct BulkWrite {
 /// If it is invalid.
 pub fn bulk_line(line: &[u8]) -> Result<BulkWrite, String> {
     let line = WriteLine::parse(line)?;
-    let like = line.like()?;
+    let like = line.like().map_err(|error| error.to_string())?;
     Ok(BulkWrite {
         like: [like.post.as_str(), like.kind.as_str(), like.user.as_str()].map(str::to_owned),
         liked: line.action() == likewise_state::length::Action::Like,

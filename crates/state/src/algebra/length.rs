@@ -82,6 +82,12 @@ impl CausalLength {
         Self(2 - self.0 % 2)
     }
 
+    /// The length after two more changes, at which the user likes the post exactly if they do now.
+    #[must_use]
+    pub const fn next_round(self) -> Option<Self> {
+        Self::new(self.0 + 2)
+    }
+
     /// Whether the user likes the post.
     #[must_use]
     pub const fn liked(self) -> bool {

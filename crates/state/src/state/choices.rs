@@ -17,7 +17,7 @@ use crate::store::writer::Writer;
 pub(super) struct Rival {
     post: u32,
     number: u32,
-    entry: Value,
+    pub(super) entry: Value,
     /// What the entry implies for the like.
     pub(super) implied: Value,
     /// What the entry implies for the group. That is the end of the entry's round.

@@ -128,12 +128,66 @@ fn a_body_without_a_valid_line_is_an_error() {
 }
 
 #[test]
+fn a_rejected_line_has_the_type_of_a_single_click_whatever_the_other_lines_are() {
+    let served = Served::start();
+    let mut client = served.client();
+    client.delete("/v1/posts/gone").json();
+    client.delete("/v1/users/erased").json();
+    let (good, bad) = (json!({"post": "p", "user": "ann"}), json!({}));
+    for (post, user, kind, seen, is_valid) in [
+        ("gone", "ann", "like", 0, true),
+        ("p", "erased", "like", 0, true),
+        ("p", "ann", "Like", 0, false),
+        ("p", "ann", "mxc://a/b", 0, false),
+        ("p", "ann", "like", 5_000, false),
+    ] {
+        let single = client.put(&format!("/v1/posts/{post}/likes/{user}?kind={kind}&seen={seen}"));
+        let problem: Value = serde_json::from_slice(&single.body).unwrap();
+        let line = json!({"post": post, "user": user, "kind": kind, "seen": seen});
+        for (lines, has_valid) in
+            [(json!([line]), is_valid), (json!([line, bad]), is_valid), (json!([line, good]), true)]
+        {
+            let answer = client.post("/v1/likes", &lines.to_string());
+            assert_eq!(answer.status, if has_valid { 200 } else { 400 }, "{lines}");
+            let report: Value = serde_json::from_slice(&answer.body).unwrap();
+            assert_eq!(report["errors"][0]["type"], problem["type"], "{lines}");
+        }
+    }
+}
+
+#[test]
+fn the_lines_without_effect_are_listed_on_request() {
+    let served = Served::start();
+    let like = |user| json!({"post": "p", "user": user});
+    let lines = json!([like("ann"), like("ann"), {}, like("bob"), like("bob")]).to_string();
+    let answer = served.client().post("/v1/likes?list=unchanged", &lines).json();
+    assert_eq!(answer["unchanged"], json!([2, 3, 5]));
+    served.client().post("/v1/likes?list=all", &lines).problem(400, "invalid-parameter");
+}
+
+#[test]
+fn only_a_line_that_may_not_replace_leaves_another_choice_alone() {
+    let served = Served::start();
+    let mut client = served.client();
+    client.put("/v1/posts/p/likes/ann?kind=vote:down").json();
+    let unversioned = r#"{"post":"p","user":"ann","kind":"vote:up","replace":false}"#;
+    let detail = client.post("/v1/likes", unversioned).problem(400, "nothing-accepted");
+    assert!(detail.contains("without seen"), "{detail}");
+    for (replace, choice) in [(false, "vote:down"), (true, "vote:up")] {
+        let line =
+            json!({"post": "p", "user": "ann", "kind": "vote:up", "seen": 0, "replace": replace});
+        assert_eq!(client.post("/v1/likes", &line.to_string()).json()["accepted"], 1);
+        assert_eq!(client.get("/v1/posts/p/likes/ann?kind=vote:").json()["choice"], choice);
+    }
+}
+
+#[test]
 fn an_array_is_read_like_lines() {
     let served = Served::start();
     let mut client = served.client();
     let array = "\u{feff}[\n  {\"post\": 42, \"user\": 7},\n  [\"p\", \"u\"],\n  {\"post\": \"42\", \"user\": \"]\"}\n]\n";
     let answer = client.post("/v1/likes", array).json();
-    let error = json!({"line": 2, "detail": "expected a JSON object, found an array"});
+    let error = json!({"line": 2, "type": "/problems/invalid-body", "detail": "expected a JSON object, found an array"});
     assert_eq!(answer, json!({"accepted": 2, "changed": 2, "rejected": 1, "errors": [error]}));
     assert_eq!(client.get("/v1/posts/42/likes").json()["users"], json!(["7", "]"]));
     let objects = (0..20_000).map(|n| format!("{{\"post\":\"many\",\"user\":{n}}}"));

@@ -296,3 +296,26 @@ fn the_commands_know_kinds_and_prefixes() {
         "{weeks}"
     );
 }
+
+#[test]
+fn an_address_takes_no_new_like_but_a_stored_one_is_imported_read_and_removed() {
+    let (served, folder) = (Served::start(), tempfile::tempdir().unwrap());
+    let (mut client, url) = (served.client(), format!("http://{}", served.address));
+    let path = "/v1/posts/p/likes/ann?kind=https://e.example/cat";
+    let detail = client.put(path).problem(400, "invalid-id");
+    assert!(detail.contains(r#"as in ":https://e.example/cat""#), "{detail}");
+
+    let file = folder.path().join("likes.jsonl");
+    let import = |line: Value| {
+        std::fs::write(&file, line.to_string()).unwrap();
+        likewise_harness::command::run(&url, &["import", file.to_str().unwrap()])
+    };
+    let mut line =
+        json!({"post": "p", "user": "ann", "kind": "https://e.example/cat", "liked": true});
+    let refused = import(line.clone());
+    assert!(refused.code == Some(1) && refused.stderr.contains("a colon in front"), "{refused:?}");
+    line["seen"] = 1.into();
+    assert_eq!(import(line).code, Some(0));
+    assert_eq!(client.get(path).json()["liked"], true);
+    assert_eq!(client.delete(path).json()["changed"], true);
+}

@@ -173,9 +173,13 @@ fn neither_races_unlikes_nor_restarts_give_more_kinds() {
     });
     assert_eq!(connect(&node, "bob").kinds("p"), 3);
     let assert_full = |node: &Node| {
-        for (method, more) in [("PUT", ""), ("PUT", "&consistency=quorum"), ("DELETE", "&seen=1")] {
-            let request = format!("{method} /v1/posts/p/likes/ann?kind=new{more}");
+        for more in ["", "&consistency=quorum"] {
+            let request = format!("PUT /v1/posts/p/likes/ann?kind=new{more}");
             assert_refused(&connect(node, "ann").send(&request, ""), 409, "too-many-kinds");
+        }
+        for more in ["", "&seen=1"] {
+            let request = format!("DELETE /v1/posts/p/likes/ann?kind=new{more}");
+            assert_eq!(connect(node, "ann").send(&request, "").json()["version"], 0);
         }
     };
     assert_full(&node);

@@ -34,7 +34,7 @@ impl Write<'_> {
 
     /// Whether this is a click, with or without `seen`, and the state no longer has the value of its outcome.
     ///
-    /// The writes of a restore and writes [anew](super::Anew) are no clicks. They run only once.
+    /// The writes of a restore, writes that yield and writes [anew](super::Anew) are no clicks. They run only once.
     pub(crate) fn is_outdated(self, written: &Written, state: &State) -> bool {
         let Self::Like(like, Change::Action { .. } | Change::Conditional { .. }) = self else {
             return false;
@@ -49,14 +49,21 @@ impl Write<'_> {
         change.target(held, Floors::default(), now).is_ok_and(|target| target <= held)
     }
 
+    /// The same write, but a plain unlike no longer stores an entry where it finds none.
+    pub(crate) const fn without_storing(self) -> Self {
+        match self {
+            Self::Like(like, Change::Action { is_stored: true, seen: None, .. }) => {
+                Self::Like(like, Change::action(Action::Unlike, None, None))
+            }
+            _ => self,
+        }
+    }
+
     /// The write that raises this vote from `value` to the next round, and keeps its time.
     pub(crate) fn lifted_from(self, value: Value) -> Self {
         let Self::Like(vote, _) = self else { return self };
         let round_end = exclusive::value(vote.kind.or_group(), vote.kind, value).length();
-        Self::Like(
-            vote,
-            Change::Action { action: Action::Like, seen: Some(round_end), at: value.at() },
-        )
+        Self::Like(vote, Change::action(Action::Like, Some(round_end), value.at()))
     }
 
     /// What may still run of an earlier click, now that this write has run with the outcome `written`.
@@ -70,7 +77,7 @@ impl Write<'_> {
         let (Self::Like(_, later), Self::Like(vote, change)) = (self, earlier) else { return None };
         let is_taken_back = earlier.is_plain_click() && change.likes() && !later.likes();
         let group = Like { kind: vote.kind.group()?, ..vote };
-        let unlike = Change::Action { action: Action::Unlike, seen: None, at: None };
+        let unlike = Change::action(Action::Unlike, None, None);
         (is_taken_back && !mistake!("nothing is left of a vote that was taken back"))
             .then_some(Self::Like(group, unlike))
     }
@@ -104,7 +111,7 @@ impl Change {
         match self {
             Self::Action { seen, .. } => seen.is_none(),
             Self::Conditional { condition, .. } => condition.adds,
-            Self::Anew { .. } => false,
+            Self::Yielding { .. } | Self::Anew { .. } => false,
         }
     }
 }

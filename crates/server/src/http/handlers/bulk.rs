@@ -6,14 +6,11 @@
 //!                    chunk 3     being filled; reading pauses while too much is in flight
 //! ```
 
-use std::collections::BTreeMap;
-
 use axum::body::Body;
 use axum::response::Response;
-use likewise_api::writes::{BulkAnswer, LineError};
-use likewise_replica::request::write::{Anew, Outcome, Writes};
+use likewise_api::writes::BulkAnswer;
+use likewise_replica::request::write::{Anew, Writes};
 use likewise_state::id::Like;
-use likewise_state::length::{Action, CausalLength};
 use likewise_state::value::Time;
 
 use crate::api::Api;
@@ -22,17 +19,20 @@ use crate::budgets::visitor::Visitor;
 use crate::http::chunks::{ChunkSize, Chunks};
 use crate::http::handlers::bulk::items::Items;
 use crate::http::handlers::bulk::lines::{NumberedLine, WriteLine};
+use crate::http::handlers::bulk::tally::{Rejection, Tally};
 use crate::http::handlers::bulk::visitor::UncheckedLines;
-use crate::http::limits::{CHUNK_BYTES_MAX, LINE_BYTES_MAX, LINE_ERROR_BYTES_MAX, LINE_ERRORS_MAX};
+use crate::http::limits::{CHUNK_BYTES_MAX, LINE_BYTES_MAX};
 use crate::http::request::body::BulkBody;
 use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, Parameter, parameters, query};
 use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
+use crate::permit::Click;
 
 pub(crate) mod lines;
 mod items;
+mod tally;
 mod visitor;
 
 const ANEW: Parameter = query(
@@ -44,13 +44,20 @@ const ANEW: Parameter = query(
      and `user` only those of the user",
 );
 
-parameters!(ToWrite: ANEW);
+const LIST: Parameter = query(
+    "list",
+    Form::Pattern("^unchanged$"),
+    "With `unchanged`, the response lists the lines that have changed nothing",
+);
+
+parameters!(ToWrite: ANEW, LIST);
 
 /// Writes many likes.
 ///
 /// The body is NDJSON with one like per line, or a JSON array of the same objects. The response arrives once all likes
-/// are durable. An invalid line is rejected without affecting the others; if all are, the response is a 400 that also
-/// describes them. A valid line that can't be written at the moment, such as one whose `seen` the node is `behind`, ends
+/// are durable. An invalid line is rejected without affecting the others; if all lines are invalid, the response is a 400
+/// that also describes them. A like of a deleted post or of an erased user is rejected too, but never fails the request.
+/// A valid line that can't be written at the moment, such as one whose `seen` the node is `behind`, ends
 /// the request with a 503.
 ///
 /// Repeating the request is safe if each line has `seen`. A line without it means "like now" or "unlike now": repeated
@@ -68,7 +75,13 @@ parameters!(ToWrite: ANEW);
 )]
 pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, requester, visitor, uri, body, .. } = call;
-    let anew = match ToWrite::parse(uri)?.text(&ANEW) {
+    let parameters = ToWrite::parse(uri)?;
+    let lists_unchanged = match parameters.text(&LIST) {
+        None => false,
+        Some("unchanged") => true,
+        Some(text) => return Err(LIST.invalid(text, "unchanged")),
+    };
+    let anew = match parameters.text(&ANEW) {
         None => None,
         Some("all") => Some(Anew::All),
         Some("post") => Some(Anew::Post),
@@ -80,16 +93,16 @@ pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
     let lease =
         |visitor| api.budgets.lease(Resource::Bytes, Some(visitor), visitor::bytes_of(body));
     let _lease = visitor.map(lease).transpose()?;
-    let mut bulk = Bulk::new(api, requester, visitor, anew, body);
+    let mut bulk = Bulk::new(api, requester, visitor, anew, Tally::new(lists_unchanged), body);
     let read = bulk.read(body).await;
     // Always wait for the chunks in flight, so that the response counts them.
     let persisted = bulk.wait_for_all().await;
     match read.and(persisted) {
-        Ok(()) if bulk.tally.accepted == 0 && bulk.tally.rejected > 0 => {
-            Err(ApiError::NothingAccepted(bulk.tally.answer()))
+        Ok(()) if bulk.tally.has_only_invalid_lines() => {
+            Err(ApiError::NothingAccepted(Box::new(bulk.tally.answer())))
         }
         Ok(()) => Ok(json(&bulk.tally.answer())),
-        Err(error) => Err(error.after_accepting("lines", bulk.tally.accepted)),
+        Err(error) => Err(error.after_accepting("lines", bulk.tally.accepted())),
     }
 }
 
@@ -111,8 +124,9 @@ struct Bulk<'a> {
 #[derive(Clone, Copy)]
 struct Source {
     line: u64,
-    action: Action,
-    seen: Option<CausalLength>,
+    click: Click,
+    /// Whether the line may replace the user's other choice.
+    replaces: bool,
 }
 
 impl<'a> Bulk<'a> {
@@ -121,6 +135,7 @@ impl<'a> Bulk<'a> {
         requester: &'a Requester,
         visitor: Option<&'a Visitor>,
         anew: Option<Anew>,
+        tally: Tally,
         body: &Body,
     ) -> Self {
         let in_flight = Chunks::new(api, body);
@@ -134,7 +149,7 @@ impl<'a> Bulk<'a> {
             sources: Vec::new(),
             size_max: in_flight.size_max(),
             in_flight,
-            tally: Tally::default(),
+            tally,
         }
     }
 
@@ -161,7 +176,7 @@ impl<'a> Bulk<'a> {
             self.add_line(&line);
         }
         if let Some((number, problem)) = items.problem() {
-            self.tally.reject(number, problem.to_owned());
+            self.tally.reject(number, Rejection::malformed(problem.to_owned()));
         }
         self.send().await
     }
@@ -178,25 +193,27 @@ impl<'a> Bulk<'a> {
             // `likewise restore --anew` brings back what was there, whatever `--kinds` lists now.
             let is_restore = matches!(self.anew, Some(Anew::Post | Anew::User));
             let (like, source) = if is_restore && self.requester.may_write() {
-                (
-                    write.like()?,
-                    Source { line: line.number, action: write.action(), seen: write.seen() },
-                )
+                let click = Click { action: write.action(), seen: write.seen(), is_stored: false };
+                (write.like()?, Source { line: line.number, click, replaces: write.replaces() })
             } else {
                 permit(self.requester, line.number, &write)?
             };
             self.push(like, source, write.at());
             Ok(())
         });
-        if let Err(detail) = pushed {
-            self.tally.reject(line.number, detail);
+        if let Err(rejection) = pushed {
+            self.tally.reject(line.number, rejection);
         }
     }
 
     fn push(&mut self, like: Like<'_>, source: Source, at: Option<Time>) {
-        match self.anew.zip(source.seen) {
-            Some((anew, seen)) => self.writes.push_anew(anew, like, source.action, seen, at),
-            None => self.writes.push(like, source.action, source.seen, at),
+        let Click { action, seen, .. } = source.click;
+        match (seen, self.anew) {
+            (Some(seen), Some(anew)) => self.writes.push_anew(anew, like, action, seen, at),
+            (Some(seen), None) if !source.replaces => {
+                self.writes.push_yielding(like, action, seen, at);
+            }
+            _ => source.click.push(&mut self.writes, like, at),
         }
         self.sources.push(source);
     }
@@ -242,9 +259,9 @@ impl<'a> Bulk<'a> {
 }
 
 /// Parses a line, which is `None` if it is too long.
-fn parse(line: Option<&[u8]>) -> Result<WriteLine<'_>, String> {
+fn parse(line: Option<&[u8]>) -> Result<WriteLine<'_>, Rejection> {
     let too_long = || format!("the line is longer than {LINE_BYTES_MAX} bytes; shorten it");
-    WriteLine::parse(line.ok_or_else(too_long)?)
+    line.ok_or_else(too_long).and_then(WriteLine::parse).map_err(Rejection::malformed)
 }
 
 /// The write of a line, if the requester has the permission for that write.
@@ -252,73 +269,9 @@ fn permit<'a>(
     requester: &'a Requester,
     line: u64,
     write: &'a WriteLine<'_>,
-) -> Result<(Like<'a>, Source), String> {
-    let action = write.action();
-    let permitted = requester.permit(write.like()?, action, write.seen());
-    let (like, seen) = permitted.map_err(|error| error.to_string())?;
-    Ok((like, Source { line, action, seen }))
-}
-
-/// The results of the lines so far.
-#[derive(Default)]
-struct Tally {
-    accepted: u64,
-    changed: u64,
-    void: u64,
-    rejected: u64,
-    /// Sorted by line, because the node can refuse a line after a later one failed to parse.
-    errors: BTreeMap<u64, String>,
-}
-
-impl Tally {
-    /// Adds the outcomes of a chunk.
-    fn count(
-        &mut self,
-        api: &Api,
-        anew: Option<Anew>,
-        outcomes: Vec<Outcome>,
-        sources: Vec<Source>,
-    ) -> Result<(), ApiError> {
-        let mut result = Ok(());
-        for (outcome, source) in outcomes.into_iter().zip(sources) {
-            match outcome {
-                Ok(written) => {
-                    self.accepted += 1;
-                    self.changed += u64::from(written.changed);
-                    let is_void =
-                        !written.changed && source.seen.is_some_and(|seen| written.is_void(seen));
-                    self.void += u64::from(is_void && anew != Some(Anew::All));
-                    api.metrics.count_operation(source.action, Some(written.changed));
-                }
-                // The line is valid, so the client must send it again. A client does not retry a rejected line, so the
-                // whole request fails instead.
-                Err(refusal) if refusal.is_temporary() => {
-                    result = result.and_then(|()| Err(ApiError::from(refusal)));
-                }
-                Err(refusal) => self.reject(source.line, refusal.to_string()),
-            }
-        }
-        result
-    }
-
-    fn reject(&mut self, line: u64, mut detail: String) {
-        detail.truncate(detail.floor_char_boundary(LINE_ERROR_BYTES_MAX));
-        detail.shrink_to_fit();
-        self.rejected += 1;
-        self.errors.insert(line, detail);
-        if self.errors.len() > LINE_ERRORS_MAX {
-            self.errors.pop_last();
-        }
-    }
-
-    fn answer(self) -> BulkAnswer {
-        let errors = self.errors.into_iter();
-        BulkAnswer {
-            accepted: self.accepted,
-            changed: self.changed,
-            void: self.void,
-            rejected: self.rejected,
-            errors: errors.map(|(line, detail)| LineError { line, detail }).collect(),
-        }
-    }
+) -> Result<(Like<'a>, Source), Rejection> {
+    let (like, click) = requester.permit(write.like()?, write.action(), write.seen())?;
+    // With `seen`, a line is an entry from a file or a queue. Storing that entry counts as a change, and needs memory.
+    let click = Click { is_stored: click.is_stored && click.seen.is_none(), ..click };
+    Ok((like, Source { line, click, replaces: write.replaces() }))
 }

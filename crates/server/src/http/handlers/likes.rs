@@ -31,6 +31,7 @@ use crate::http::request::requester::Requester;
 use crate::http::response::consistency::Retry;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default, tagged_json};
+use crate::permit::Click;
 use crate::presence::Presence;
 use crate::timestamp;
 
@@ -69,7 +70,9 @@ pub(crate) async fn like(call: Call<'_>) -> Result<Response, ApiError> {
 
 /// Unlikes a post.
 ///
-/// Retrying is as safe as for a like. Unliking a post that the user does not like is not an error.
+/// Retrying is as safe as for a like. Unliking a post that the user does not like is not an error, and reports no change.
+/// On a single node or with voters, such an unlike is stored all the same, so that an import can't undo it. That does
+/// not hold for a choice such as `vote:up`, or with `seen=0`.
 ///
 /// With a group such as `vote:` as `kind`, it removes whichever choice the user has. The response then has the `version`
 /// and the `likes` of the whole group, and names the removed choice as `replaced`.
@@ -100,8 +103,8 @@ async fn write(mut call: Call<'_>, action: Action) -> Result<Response, ApiError>
         return Box::pin(remove_choice(api, requester, visitor, like, seen, voters)).await;
     }
     let permitted = permit(api, requester, visitor, like, action, seen).await?;
-    let (like, seen) = (permitted.like, permitted.seen);
-    let mut written = commit(api, permitted, action, voters).await?;
+    let (like, seen) = (permitted.like, permitted.click.seen);
+    let mut written = commit(api, permitted, voters).await?;
     if written.liked && written.replaced.is_some() && written.at.is_none() {
         written.at = Box::pin(date_switch(api, like, seen)).await;
     }
@@ -165,8 +168,9 @@ async fn remove_choice(
 ) -> Result<Response, ApiError> {
     requester.may_like_as(group.user)?;
     visitor.map(|visitor| visitor.take_changes(1)).transpose()?;
-    let permitted = Permitted { like: group, seen, client: &requester.presence, _kinds: None };
-    let written = commit(api, permitted, Action::Unlike, voters).await?;
+    let click = Click { seen, ..Click::REMOVAL };
+    let permitted = Permitted { like: group, click, client: &requester.presence, _kinds: None };
+    let written = commit(api, permitted, voters).await?;
     // The version of a group is always even: the `seen` that switches or removes the choice. So the odd version of a
     // choice that has stayed is rounded up.
     let version = written.version.next_multiple_of(2);
@@ -177,7 +181,7 @@ async fn remove_choice(
 /// A write that has passed all checks. Keep it until the like is written.
 struct Permitted<'a> {
     like: Like<'a>,
-    seen: Option<CausalLength>,
+    click: Click,
     client: &'a Presence,
     _kinds: Option<CheckedKinds<'a>>,
 }
@@ -191,21 +195,21 @@ async fn permit<'a>(
     action: Action,
     seen: Option<CausalLength>,
 ) -> Result<Permitted<'a>, ApiError> {
-    let (mut like, mut seen) = requester.permit(asked, action, seen)?;
+    let (mut like, mut click) = requester.permit(asked, action, seen)?;
     // The like to remove may be from before the operator listed another spelling of its emoji. Then the unlike must use
     // the spelling of the request, or the user could never remove that like.
     if action == Action::Unlike && like.kind != asked.kind && api.node.read(&IsLiked(asked)).await?
     {
         like = asked;
-        seen = None;
+        click = Click::REMOVAL;
     }
     let client = &requester.presence;
-    let Some(visitor) = visitor else { return Ok(Permitted { like, seen, client, _kinds: None }) };
+    let Some(visitor) = visitor else { return Ok(Permitted { like, click, client, _kinds: None }) };
     let for_new_posts = visitor.changes_for_new_posts(&api.node, &[(like.post, like.kind)]).await?;
     visitor.take_changes(1 + for_new_posts)?;
     let checked = visitor.check_kinds(&api.node, &[like]).await?;
-    checked.verdicts[0]?;
-    Ok(Permitted { like, seen, client, _kinds: Some(checked) })
+    let click = click.within(checked.verdicts[0])?;
+    Ok(Permitted { like, click, client, _kinds: Some(checked) })
 }
 
 /// Performs one write on this node, if its requester may.
@@ -218,20 +222,21 @@ pub(crate) async fn write_one<'a>(
     seen: Option<CausalLength>,
 ) -> Result<WrittenAnswer<'a>, ApiError> {
     let permitted = permit(api, requester, visitor, like, action, seen).await?;
-    commit(api, permitted, action, None).await
+    commit(api, permitted, None).await
 }
 
 /// Performs one write, on this node or on a majority of the voters. All routes that write a single like use it.
 async fn commit<'a>(
     api: &Api,
     permitted: Permitted<'a>,
-    action: Action,
     voters: Option<QuorumOptions>,
 ) -> Result<WrittenAnswer<'a>, ApiError> {
-    let Permitted { like, seen, client, _kinds } = permitted;
+    let Permitted { like, click, client, _kinds } = permitted;
+    let Click { action, seen, .. } = click;
     let is_local = voters.is_none();
     let retry = if is_local || seen.is_some() { Retry::Unchanged } else { Retry::ReadFirst };
-    let writes = Writes::one(like, action, seen);
+    let mut writes = Writes::default();
+    click.push(&mut writes, like, None);
     let written = api.write_with(writes, client, voters, retry).await?.swap_remove(0)?;
     let has_failed = written.value.liked() != (action == Action::Like);
     let void = has_failed && seen.is_some_and(|seen| written.is_cleared_since(seen));

@@ -15,7 +15,7 @@ use likewise_state::scope::Scope;
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::response::error::ApiError;
-use crate::permit::Refused;
+use crate::permit::{Click, Refused};
 use crate::presence::Presence;
 
 /// The sender of a request.
@@ -110,18 +110,19 @@ impl Requester {
         self.check_read(kinds, disclosure).is_ok()
     }
 
-    /// Returns the like to write, with the listed spelling of its kind, and its `seen`: see [`Api::permit`].
+    /// Returns the like to write, with the listed spelling of its kind, and how to write it: see [`Api::permit`].
     pub(crate) fn permit<'a>(
         &'a self,
         like: Like<'a>,
         action: Action,
         seen: Option<CausalLength>,
-    ) -> Result<(Like<'a>, Option<CausalLength>), ApiError> {
+    ) -> Result<(Like<'a>, Click), ApiError> {
         let like = Like { kind: self.api.kinds.spelling(like.kind), ..like };
         match self.api.permit(self.caller.as_ref(), like, action, seen) {
-            Ok(seen) => Ok((like, seen)),
+            Ok(click) => Ok((like, click)),
             Err(Refused::Denied(denial)) => Err(self.api.denied(denial)),
             Err(Refused::Unlisted(unlisted)) => Err(ApiError::UnlistedKind(unlisted)),
+            Err(Refused::Kind(error)) => Err(error.into()),
         }
     }
 

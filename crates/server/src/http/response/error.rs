@@ -50,7 +50,7 @@ pub(crate) enum ApiError {
     #[error("invalid body: {0}")]
     Body(String),
     #[error("no line was accepted; {}", first_line(.0))]
-    NothingAccepted(BulkAnswer),
+    NothingAccepted(Box<BulkAnswer>),
     #[error(
         "the query names {0} posts; name at most {QUERY_POSTS_MAX} and send the rest in another query"
     )]
@@ -255,7 +255,7 @@ impl ApiError {
             _ => None,
         };
         ProblemDocument {
-            r#type: format!("/problems/{}", problem.slug),
+            r#type: problem.path(),
             title: problem.title.to_owned(),
             status: problem.status.as_u16(),
             detail: self.to_string(),

@@ -19,6 +19,13 @@ pub struct Problem {
     pub about: &'static str,
 }
 
+impl Problem {
+    /// The `type` of the problem, which is also the path of its explanation.
+    pub(crate) fn path(&self) -> String {
+        format!("/problems/{}", self.slug)
+    }
+}
+
 macro_rules! problems {
     ($($name:ident = $slug:literal, $status:ident, $title:literal, $retry:expr, $about:literal;)*) => {
         $(pub(crate) static $name: Problem = Problem {
@@ -36,7 +43,7 @@ macro_rules! problems {
 
 problems! {
     INVALID_ID = "invalid-id", BAD_REQUEST, "Invalid id or kind", None,
-        "Post and user ids are 1 to 512 bytes of UTF-8. In a path they are percent-encoded. A kind is 1 to 255 bytes of UTF-8 without control characters. These kinds are invalid: `*`, `@`, group names such as `vote:`, and `like` with any capital letter.";
+        "Post and user ids are 1 to 512 bytes of UTF-8. In a path they are percent-encoded. A kind is 1 to 255 bytes of UTF-8 without control characters. These kinds are invalid: `*`, `@`, group names such as `vote:`, and `like` with any capital letter. A new like of a kind such as `https://…` needs a colon in front.";
     UNLISTED_KIND = "unlisted-kind", BAD_REQUEST, "The kind is not listed", None,
         "The node runs with --kinds, and takes new likes only of the kinds and groups in that list. The detail shows them. Stored likes of other kinds can still be read and removed. A read of a kind that is neither listed nor stored gets this error too.";
     INVALID_PARAMETER = "invalid-parameter", BAD_REQUEST, "Invalid query parameter", None,
@@ -48,7 +55,7 @@ problems! {
     INVALID_BODY = "invalid-body", BAD_REQUEST, "Invalid body", None,
         "The body is not the JSON that the route expects. The detail says where it differs. /openapi.json documents all bodies.";
     NOTHING_ACCEPTED = "nothing-accepted", BAD_REQUEST, "No line was accepted", None,
-        "Every line of the bulk write was rejected, so nothing was written. `rejected` counts the lines, and `errors` says for the first 100 of them what is wrong. Each line, or each item of an array, is an object such as {\"post\":\"hello\",\"user\":\"ann\"}.";
+        "Every line of the bulk write is invalid, so nothing was written. `rejected` counts the lines, and `errors` says for the first 100 of them what is wrong. Each line, or each item of an array, is an object such as {\"post\":\"hello\",\"user\":\"ann\"}.";
     INVALID_BACKUP = "invalid-backup", BAD_REQUEST, "The body is not a valid backup", None,
         "POST /v1/restore accepts the header of a backup followed by its blocks, as returned by GET /v1/backup. The detail says at which byte the body is invalid. Check the file with `likewise restore --check FILE`. If it is damaged, use another copy or another backup.";
     TOO_MANY_POSTS = "too-many-posts", BAD_REQUEST, "Too many posts in one query", None,

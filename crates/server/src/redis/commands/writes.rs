@@ -20,6 +20,7 @@ use tokio::time::timeout;
 use crate::audit;
 use crate::budgets::Exceeded;
 use crate::limits::VISITOR_CHUNK_LINES_MAX;
+use crate::permit::Click;
 use crate::redis::arguments::timed_likes::TimedLikes;
 use crate::redis::arguments::{post, user};
 use crate::redis::commands::Run;
@@ -69,15 +70,17 @@ impl Session {
     ) -> Result<Next, CommandError> {
         let post = post(arguments.at(1))?;
         let action = if run == Run::Sadd { Action::Like } else { Action::Unlike };
+        // The members share their post and their kind, so all are written in the same way.
+        let mut click = Click::REMOVAL;
         for argument in arguments.from(2) {
-            self.permit(Like { post, kind: Kind::LIKE, user: user(argument)? }, action)?;
+            click = self.permit(Like { post, kind: Kind::LIKE, user: user(argument)? }, action)?;
         }
         self.take_changes(post, arguments.len() - 2).await?;
         self.pending.begin(action, Counted::Changed);
         for argument in arguments.from(2) {
             self.make_room().await;
             let like = Like { post, kind: Kind::LIKE, user: user(argument)? };
-            self.pending.push(|writes| writes.push(like, action, None, None));
+            self.pending.push(|writes| click.push(writes, like, None));
         }
         Ok(Next::Continue)
     }

@@ -61,6 +61,17 @@ impl<'a> Kind<'a> {
         }
     }
 
+    /// Checks that a new like may have this kind. Likes that are stored already may have any valid kind.
+    #[inline]
+    pub fn check_for_new_like(self) -> Result<(), IdError> {
+        match self.group() {
+            Some(group) if self.0[group.0.len()..].starts_with("//") => {
+                Err(IdError::KindAddress { kind: self.0.to_owned() })
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// A kind that was checked before it was stored.
     pub(crate) const fn stored(text: &'a str) -> Self {
         Self(text)
@@ -214,6 +225,18 @@ mod tests {
         let too_long = format!("{}:up", "v".repeat(33));
         for text in ["like", "vote", ":blob@host:", "Vote:up", "é:up", &too_long] {
             assert_eq!(group(text), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn an_address_that_would_form_a_group_takes_no_new_like() {
+        let checked = |text| Kind::new(text).unwrap().check_for_new_like();
+        for text in ["like", "vote:up", ":https://e.example/cat", "emoji:mxc://a/b", "Https://a"] {
+            assert_eq!(checked(text), Ok(()), "{text}");
+        }
+        for text in ["https://e.example/cat", "mxc://server/id"] {
+            let error = checked(text).unwrap_err().to_string();
+            assert!(error.ends_with(&format!("as in \":{text}\"")), "{error}");
         }
     }
 

@@ -164,6 +164,10 @@ impl Step {
 impl Act {
     fn push(self, story: Story, writes: &mut Writes) {
         match self {
+            // The unlikes of the other users are those of a kind that takes no new likes.
+            Self::Click(Click { kind, action: Action::Unlike }) if story.user % 4 != 3 => {
+                story.with_like(kind, |like| writes.push_stored_unlike(like, None));
+            }
             Self::Click(Click { kind, action }) => {
                 story.with_like(kind, |like| writes.push(like, action, None, None));
             }

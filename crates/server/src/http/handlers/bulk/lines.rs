@@ -5,7 +5,7 @@ use std::fmt;
 use std::io::BufRead;
 
 use likewise_api::time::At;
-use likewise_state::id::Like;
+use likewise_state::id::{IdError, Like};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::value::Time;
 use serde::de::{Deserialize, Deserializer, Error, Visitor};
@@ -123,7 +123,7 @@ pub(crate) struct WriteLine<'a> {
     #[schema(value_type = String)]
     user: Id<'a>,
     /// Whether the user likes the post. The default is true, and false unlikes the post.
-    #[serde(default = "is_liked_by_default")]
+    #[serde(default = "is_true_by_default")]
     liked: bool,
     /// The last version that the client has seen.
     #[serde(default)]
@@ -137,9 +137,13 @@ pub(crate) struct WriteLine<'a> {
     #[serde(borrow, default = "kind_by_default")]
     #[schema(value_type = String, min_length = 1, max_length = 255)]
     kind: Cow<'a, str>,
+    /// Whether the line may replace the user's other choice in the group of `kind`. The default is true. With false, the
+    /// line needs `seen`, and changes nothing if the user has made another choice, even one that the user has removed since.
+    #[serde(default = "is_true_by_default")]
+    replace: bool,
 }
 
-const fn is_liked_by_default() -> bool {
+const fn is_true_by_default() -> bool {
     true
 }
 
@@ -176,16 +180,23 @@ impl<'de> Visitor<'de> for SeenVisitor {
 impl<'a> WriteLine<'a> {
     /// Parses a line.
     pub(crate) fn parse(line: &'a [u8]) -> Result<Self, String> {
-        if let Some(write) = compact::parse(line) {
-            return Ok(write);
-        }
         // serde_json counts lines within this line, which would confuse readers.
-        object(line).map_err(|error| error.replace(" at line 1 column ", " at column "))
+        let reworded = |error: String| error.replace(" at line 1 column ", " at column ");
+        let write = compact::parse(line).map_or_else(|| object(line).map_err(reworded), Ok)?;
+        if !write.replace && write.seen.is_none() {
+            return Err("the line has \"replace\":false without seen; add \"seen\":0".to_owned());
+        }
+        Ok(write)
     }
 
     /// The like that the line changes.
-    pub(crate) fn like(&self) -> Result<Like<'_>, String> {
-        Like::new(&self.post.0, &self.kind, &self.user.0).map_err(|error| error.to_string())
+    pub(crate) fn like(&self) -> Result<Like<'_>, IdError> {
+        Like::new(&self.post.0, &self.kind, &self.user.0)
+    }
+
+    /// Whether the line may replace the user's other choice.
+    pub(crate) const fn replaces(&self) -> bool {
+        self.replace
     }
 
     /// Like or unlike.
@@ -270,7 +281,9 @@ mod tests {
             ("nonsense", "expected ident at column 2"),
         ] {
             let parsed = WriteLine::parse(line.as_bytes());
-            let error = parsed.and_then(|line| line.like().map(|_| ())).unwrap_err();
+            let error = parsed
+                .and_then(|line| line.like().map(|_| ()).map_err(|it| it.to_string()))
+                .unwrap_err();
             assert!(error.contains(expected), "{line}: {error}");
         }
     }

@@ -6,7 +6,7 @@ use axum::body::{Body, HttpBody};
 use likewise_state::id::Like;
 use likewise_state::value::Time;
 
-use super::{Bulk, permit};
+use super::{Bulk, Source, permit};
 use crate::budgets::pool::SMALL_BYTES_MAX;
 use crate::budgets::visitor::{LINE_WORK, Visitor};
 use crate::http::handlers::bulk::lines::NumberedLine;
@@ -52,13 +52,13 @@ impl Bulk<'_> {
         let mut likes: Vec<Like<'_>> = Vec::new();
         let mut sources = Vec::new();
         for (&(line, _), write) in lines.iter().zip(&parsed) {
-            let write = write.as_ref().map_err(String::clone);
+            let write = write.as_ref().map_err(Clone::clone);
             match write.and_then(|write| permit(self.requester, line, write)) {
                 Ok((like, source)) => {
                     likes.push(like);
                     sources.push(source);
                 }
-                Err(detail) => self.tally.reject(line, detail),
+                Err(rejection) => self.tally.reject(line, rejection),
             }
         }
         let written: Vec<_> = likes.iter().map(|like| (like.post, like.kind)).collect();
@@ -68,12 +68,11 @@ impl Bulk<'_> {
         let checked = visitor.check_kinds(&self.api.node, &likes).await?;
         // A visitor's like has the time of the node. A like that is given anew would have no time by itself.
         let at = self.anew.and_then(|_| Time::new(timestamp::now()));
-        for ((like, source), verdict) in likes.into_iter().zip(sources).zip(&checked.verdicts) {
-            if let Err(exceeded) = verdict {
-                self.tally.reject(source.line, exceeded.to_string());
-                continue;
+        for ((like, source), &verdict) in likes.into_iter().zip(sources).zip(&checked.verdicts) {
+            match source.click.within(verdict) {
+                Ok(click) => self.push(like, Source { click, ..source }, at),
+                Err(exceeded) => self.tally.reject(source.line, ApiError::from(exceeded).into()),
             }
-            self.push(like, source, at);
         }
         self.submit().await?;
         // If no line passed, nothing else would let other clients use this thread.

@@ -9,7 +9,7 @@
 use likewise_api::time::At;
 use likewise_state::length::CausalLength;
 
-use super::{Seen, WriteLine, is_liked_by_default, kind_by_default};
+use super::{Seen, WriteLine, is_true_by_default, kind_by_default};
 use crate::http::request::id::Id;
 
 /// Parses a valid line of this form. `None` for any other line.
@@ -19,10 +19,11 @@ pub(super) fn parse(line: &[u8]) -> Option<WriteLine<'_>> {
     rest.skip(",\"user\":").then_some(())?;
     let user = Id(rest.string()?.into());
     let kind = if rest.skip(",\"kind\":") { rest.string()?.into() } else { kind_by_default() };
-    let liked = if rest.skip(",\"liked\":") { rest.flag()? } else { is_liked_by_default() };
+    let liked = if rest.skip(",\"liked\":") { rest.flag()? } else { is_true_by_default() };
     let seen = if rest.skip(",\"seen\":") { Some(Seen(rest.length()?)) } else { None };
     let at = if rest.skip(",\"at\":") { Some(At::parse(rest.string()?).ok()?) } else { None };
-    (rest.0 == "}").then_some(WriteLine { post, user, liked, seen, at, kind })
+    let replace = if rest.skip(",\"replace\":") { rest.flag()? } else { is_true_by_default() };
+    (rest.0 == "}").then_some(WriteLine { post, user, liked, seen, at, kind, replace })
 }
 
 /// The part of a line that is not parsed yet.
@@ -65,6 +66,7 @@ mod tests {
     fn a_line_means_the_same_as_to_serde_json_whatever_byte_is_changed() {
         for line in [
             r#"{"post":"p","user":"é"}"#,
+            r#"{"post":"p","user":"u","kind":"vote:up","seen":1,"replace":false}"#,
             r#"{"post":"42","user":"7","liked":true,"seen":0,"at":"2026-03-01T08:15:00Z"}"#,
             r#"{"post":"p","user":"u","kind":"vote:up","liked":false,"seen":9007199254740991}"#,
         ] {
