@@ -144,7 +144,8 @@ export interface BulkWritten {
   accepted: number;
   changed: number;
   rejected: number;
-  errors: { line: number; detail: string }[];
+  /** `type` is the problem that a single click would get, such as "/problems/post-deleted". */
+  errors: { line: number; type: string; detail: string }[];
   void?: number;
 }
 

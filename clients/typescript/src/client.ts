@@ -65,8 +65,8 @@ export class Likewise {
   }
 
   /**
-   * Likes or unlikes while you move your likes to Likewise, so that an import of older rows can't undo the click.
-   * Call it after each change of your old table, from before you export the table until the import has ended.
+   * Likes or unlikes so that an import of older rows can't undo the click. While you move your likes to Likewise, use it
+   * for the removal of a vote, for an unlike after a clear, and for all clicks in a cluster with one copy.
    */
   async dualWrite(post: Id, user: Id, options: options.DualWriteOptions): Promise<api.Written> {
     const { liked, kind = "like", signal } = options;

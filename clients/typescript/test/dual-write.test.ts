@@ -6,21 +6,11 @@ import { test } from "node:test";
 
 import { Likewise } from "likewise";
 
+import { type History, allHistories } from "./histories.js";
 import { startNode, startProxy } from "./nodes.js";
 
-/** The row that a user has in the exported table, followed by the row after each click. Null is no row. */
-type History = (string | null)[];
-
-function histories(choices: History, clicks: number): History[] {
-  if (clicks === 0) return choices.map((row) => [row]);
-  const extend = (rows: History) => choices.filter((row) => row !== rows.at(-1)).map((row) => [...rows, row]);
-  return histories(choices, clicks - 1).flatMap(extend);
-}
-
 // Each user has one history, and the import arrives after `early` of the clicks.
-const CASES = [1, 2, 3]
-  .flatMap((clicks) => [...histories([null, "like"], clicks), ...histories([null, "vote:up", "vote:down"], clicks)])
-  .flatMap((rows) => rows.map((_, early) => ({ rows, early, user: `${rows.map(String).join(",")}@${early}` })));
+const CASES = allHistories().flatMap((rows) => rows.map((_, early) => ({ rows, early, user: `${rows.map(String).join(",")}@${early}` })));
 
 for (const wasCleared of [false, true]) {
   test(`the last click wins whenever the import arrives${wasCleared ? ", also after a trial import" : ""}`, async (t) => {

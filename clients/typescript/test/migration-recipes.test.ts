@@ -5,7 +5,7 @@ import { deepEqual, equal, ok, throws } from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { codeOf, inlineCode, sectionOf } from "./manual.js";
+import { codeOf, inlineCode } from "./manual.js";
 import { type Like, POSTS, type Site, USERS, keyOf, startSite } from "./model.js";
 
 const PAGE = "building/migration.md";
@@ -23,16 +23,11 @@ function runWithTable(site: Site, rows: Iterable<Like>, commands: string): void 
   site.run(`set +e; psql() { cat table.csv; }\n${commands.replaceAll("import -", "import - --ids exact")}`);
 }
 
-/** Sends a click as the page's table for plain HTTP says. */
-async function dualWrite(site: Site, { post, user, kind }: Like, liked: boolean): Promise<void> {
-  const votes = liked ? "adds or switches a vote" : "removes a vote";
-  const likes = liked ? "adds a like" : "removes a like";
-  const name = kind.includes(":") ? votes : likes;
-  const row = sectionOf(PAGE, "Write to both").split("\n").find((line) => line.startsWith(`| ${name} |`));
-  ok(row, `the table has no row "${name}"`);
-  const fields = /`(.*)`/.exec(row)?.[1];
-  if (fields) {
+/** Sends a click as the page says for plain HTTP. */
+async function sendClick(site: Site, { post, user, kind }: Like, liked: boolean): Promise<void> {
+  if (kind.includes(":") && !liked) {
     const [method, path] = inlineCode(PAGE, "Write to both", "POST").split(" ");
+    const fields = inlineCode(PAGE, "Write to both", '"liked"');
     const body = JSON.stringify({ post, user, kind, ...JSON.parse(`{${fields}}`) });
     equal((await fetch(site.node.url + path, { method, body })).status, 200);
   }
@@ -41,7 +36,7 @@ async function dualWrite(site: Site, { post, user, kind }: Like, liked: boolean)
 }
 
 /** Changes the table, which is the model. Each click also goes to `send`. */
-async function clickInTable(site: Site, count: number, send?: typeof dualWrite): Promise<void> {
+async function clickInTable(site: Site, count: number, send?: typeof sendClick): Promise<void> {
   for (let click = 0; click < count; click++) {
     const kind = site.pick(["like", "vote:up", "vote:down"]);
     const like = { post: site.pick(POSTS), user: site.pick(USERS), kind, at: site.nextTime() };
@@ -56,17 +51,17 @@ async function clickInTable(site: Site, count: number, send?: typeof dualWrite):
 test("a move without downtime ends with the likes of the table", async (t) => {
   const site = await startSite(t);
   await clickInTable(site, 300);
-  await clickInTable(site, 60, dualWrite);
+  await clickInTable(site, 60, sendClick);
   const exported = [...site.model.likes.values()];
-  await clickInTable(site, 60, dualWrite);
+  await clickInTable(site, 60, sendClick);
   await site.deletePost("deleted");
   await site.eraseUser("erased");
   throws(() => runWithTable(site, exported, IMPORT), /deleted/);
-  await clickInTable(site, 60, dualWrite);
-  // A dual write has the time of the click, and the model has made-up times.
+  await clickInTable(site, 60, sendClick);
+  // The node stores the time of the click, and the model has made-up times.
   await site.check({ ignoresTimes: true });
 
-  // These dual writes fail.
+  // These clicks fail to reach the node.
   await clickInTable(site, 60);
   throws(() => runWithTable(site, site.model.likes.values(), CHECK), /differ/);
   runWithTable(site, site.model.likes.values(), FIX);
@@ -79,10 +74,10 @@ test("the fixes keep each click that has changed a like since the check, and a r
   await clickInTable(site, 100);
   const isLiked = async ({ post, user, kind }: Like) => (await site.client.state(post, user, { kind })).liked;
   const changes = new Map<string, { like: Like; liked: boolean }>();
-  const sendAndNote: typeof dualWrite = async (_, like, liked) => {
+  const sendAndNote: typeof sendClick = async (_, like, liked) => {
     changes.delete(keyOf(like));
     if ((await isLiked(like)) !== liked) changes.set(keyOf(like), { like, liked });
-    await dualWrite(site, like, liked);
+    await sendClick(site, like, liked);
   };
   const fixAnew = FIX.replaceAll("--verify", "--verify --anew");
   const [first, second, importFixes] = fixAnew.trim().split("\n");

@@ -30,7 +30,12 @@ export interface Node {
 }
 
 /** Starts a node with a data folder of its own, and waits until it is ready. */
-export async function startNode(t: TestContext, ...flags: string[]): Promise<Node> {
+export function startNode(t: TestContext, ...flags: string[]): Promise<Node> {
+  return startUntil(t, "/readyz", flags);
+}
+
+/** Starts a node, and waits until it answers a path with a success. */
+async function startUntil(t: TestContext, path: string, flags: string[]): Promise<Node> {
   const binary = process.env.LIKEWISE_BINARY;
   if (!binary) throw new Error("LIKEWISE_BINARY is not set; set it to the path of `likewise`");
   const folder = mkdtempSync(join(tmpdir(), "likewise-"));
@@ -43,18 +48,37 @@ export async function startNode(t: TestContext, ...flags: string[]): Promise<Nod
   const url = await eventually(async () => {
     if (child.exitCode !== null) return undefined;
     const url = /http:\/\/127\.0\.0\.1:\d+/.exec(log)?.[0];
-    if (!url || !(await fetch(`${url}/readyz`)).ok) throw new Error(`the node is not ready: ${log}`);
+    if (!url || !(await fetch(url + path)).ok) throw new Error(`the node is not ready: ${log}`);
     return url;
   });
   if (!url) throw new Error(`the node has exited: ${log}`);
   return { url, kill };
 }
 
+/** The address at which other nodes join a node. */
+async function addressOf({ url }: Node): Promise<string> {
+  const { members } = (await (await fetch(`${url}/v1/cluster`)).json()) as { members: { address: string }[] };
+  return members[0].address;
+}
+
+/** Starts three voters, and waits until each takes writes. */
+export async function startVoters(t: TestContext): Promise<Node[]> {
+  const flags = (name: string) => ["--name", name, "--cluster", "127.0.0.1:0", "--voters", "a,b,c"];
+  const first = await startUntil(t, "/v1/cluster", flags("a"));
+  const address = await addressOf(first);
+  const nodes = [first, ...(await Promise.all(["b", "c"].map((name) => startNode(t, ...flags(name), "--join", address))))];
+  for (const { url } of nodes) {
+    await eventually(async () => {
+      if (!(await fetch(`${url}/readyz/likes`)).ok) throw new Error(`${url} takes no writes yet`);
+    });
+  }
+  return nodes;
+}
+
 /** Starts two nodes of one cluster, and waits until neither calls itself alone. A client would leave such a node. */
 export async function startCluster(t: TestContext): Promise<[Node, Node]> {
   const first = await startNode(t, "--name", "a", "--cluster", "127.0.0.1:0", "--min-copies", "1");
-  const { members } = (await (await fetch(`${first.url}/v1/cluster`)).json()) as { members: { address: string }[] };
-  const second = await startNode(t, "--name", "b", "--cluster", "127.0.0.1:0", "--min-copies", "1", "--join", members[0].address);
+  const second = await startNode(t, "--name", "b", "--cluster", "127.0.0.1:0", "--min-copies", "1", "--join", await addressOf(first));
   for (const { url } of [first, second]) {
     await eventually(async () => {
       const { headers } = await fetch(`${url}/v1/changes?after=now`);

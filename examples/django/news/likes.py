@@ -33,9 +33,10 @@ def post_id(article: Article) -> str:
     return f"article/{article.pk}"
 
 
-def save(article: Article, user: User, liked: bool) -> None:
+def save(article: Article, user: User, liked: bool, robust: bool = False) -> None:
+    """With `robust`, Django only logs a failure of Likewise."""
     send = client().like if liked else client().unlike
-    transaction.on_commit(lambda: send(post_id(article), user.pk))
+    transaction.on_commit(lambda: send(post_id(article), user.pk), robust=robust)
 
 
 def load(articles: Sequence[Article], user_id: int | None) -> dict[Article, Likes]:

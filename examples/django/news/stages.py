@@ -5,7 +5,6 @@ from collections.abc import Sequence
 from django.conf import settings
 from django.contrib.auth.models import User
 from django.core.exceptions import ImproperlyConfigured
-from django.db import transaction
 from django.db.models import Count, Q
 
 from . import likes
@@ -19,16 +18,11 @@ if settings.LIKES_STAGE not in STAGES:
 
 def save(article: Article, user: User, liked: bool) -> None:
     stage = settings.LIKES_STAGE
-    if stage == "likewise":
-        likes.save(article, user, liked)
-        return
-    save_in_table(article, user.pk, liked)
+    if stage != "likewise":
+        save_in_table(article, user.pk, liked)
     if stage != "table":
-        transaction.on_commit(
-            lambda: likes.client().dual_write(likes.post_id(article), user.pk, liked=liked),
-            # While pages read the table, Django only logs a failure of Likewise.
-            robust=stage == "both",
-        )
+        # While pages read the table, a failure of Likewise must not fail the click.
+        likes.save(article, user, liked, robust=stage == "both")
 
 
 def load(articles: Sequence[Article], user_id: int | None) -> dict[Article, likes.Likes]:

@@ -130,6 +130,8 @@ class Line(TypedDict):
 
 class LineError(TypedDict):
     line: int
+    # The problem that a single click would get, such as "/problems/post-deleted".
+    type: str
     detail: str
 
 

@@ -37,7 +37,7 @@ class BulkWrite:
             self.report[name] += part.get(name, 0)
         for error in part["errors"][: ERRORS_MAX - len(self.report["errors"])]:
             detail = self._batch[error["line"] - 1].flaw or error["detail"]
-            self.report["errors"].append({"line": self._lines_sent + error["line"], "detail": detail})
+            self.report["errors"].append({**error, "line": self._lines_sent + error["line"], "detail": detail})
         self._lines_sent += len(self._batch)
         self._batch = []
 

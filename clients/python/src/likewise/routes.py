@@ -168,9 +168,10 @@ class Routes:
         return self._click(self.begin_call(), post, user, kind, False, seen, replay, consistency)
 
     def dual_write(self, post: Id, user: Id, *, liked: bool, kind: str = "like") -> Steps[answers.Written]:
-        """Likes or unlikes while you move your likes to Likewise, so that an import of older rows can't undo the click.
+        """Likes or unlikes so that an import of older rows can't undo the click.
 
-        Call it after each change of your old table, from before you export the table until the import has ended.
+        While you move your likes to Likewise, use it for the removal of a vote, for an unlike after a clear, and for
+        all clicks in a cluster with one copy.
         """
         if kind == group(kind):
             raise ValueError(f"{kind!r} is a group; name the choice that the old table had, such as '{kind}up'")

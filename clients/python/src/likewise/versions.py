@@ -119,6 +119,9 @@ class Knowledge:
         # A node refuses to remove a choice that it has not heard of, so a pending choice does not count here.
         if kind == group(kind):
             return end_of_round(self._confirmed.version)
+        # Without a known like, the unlike guesses a first one. It then also beats that like if an import brings it later.
+        if group(kind) is None:
+            return max(known.version, 1)
         if kind == known.kind:
             return known.version
         # The unlike of another kind must not remove the known choice. If that choice is pending, it may never arrive,

@@ -87,6 +87,8 @@ export class Knowledge {
     }
     // A node refuses to remove a choice that it has not heard of, so a pending choice does not count here.
     if (kind === groupOf(kind)) return endOfRound(this.#confirmed?.version ?? 0);
+    // Without a known like, the unlike guesses a first one. It then also beats that like if an import brings it later.
+    if (!groupOf(kind)) return Math.max(known.version, 1);
     if (kind === known.kind) return known.version;
     // The unlike of another kind must not remove the known choice. If that choice is pending, it may never arrive, so
     // the unlike has to end the round before it.
