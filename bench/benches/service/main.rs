@@ -17,6 +17,7 @@
 //! - `moving`: latency and bytes while shards are opened and closed.
 //! - `copies`: likes with three voters, next to one copy and to `consistency=quorum`.
 //! - `quorum`: the CPU time of a click with `consistency=quorum`, divided by that of a plain click.
+//! - `unlikes`: the same for an unlike that finds no like.
 //! - `overload`: what servers answer in time during a peak, next to nginx and Valkey; see [`overload`].
 //! - `crowd`: likes and live counts while thousands of readers watch one post.
 //! - `mix`: clicks in a mix of requests beside each long job, with a huge post; see [`mix`].
@@ -66,7 +67,7 @@ mod merge;
 mod remove;
 mod moving;
 mod copies;
-mod quorum;
+mod click_costs;
 mod overload;
 mod crowd;
 mod mix;
@@ -131,7 +132,7 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Benchmark = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Benchmark); 22] = [
+const PARTS: [(&str, Benchmark); 23] = [
     ("comparison", comparison::run),
     ("more_nodes", more_nodes::run),
     ("scaling", scaling::run),
@@ -146,7 +147,8 @@ const PARTS: [(&str, Benchmark); 22] = [
     ("remove", remove::run),
     ("moving", moving::run),
     ("copies", copies::run),
-    ("quorum", quorum::run),
+    ("quorum", click_costs::run_quorum),
+    ("unlikes", click_costs::run_unlikes),
     ("overload", overload::run),
     ("crowd", crowd::run),
     ("mix", mix::run),
