@@ -7,6 +7,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use crate::NodeArgs;
+use crate::moment::{has_bare_m, instant};
 
 /// `likewise backup`
 #[derive(Debug, clap::Args)]
@@ -57,8 +58,8 @@ pub struct FollowArgs {
 pub struct RestoreArgs {
     /// The file, the folder of a continuous backup, or the s3:// address of either; with --check, `-` reads standard input
     pub file: PathBuf,
-    /// Restore the state at this time, such as 2026-03-01T08:15:00Z or 10m (ago). This needs a continuous backup. Restore into an empty cluster, unless you undo a deletion with --anew
-    #[arg(long, value_name = "TIME", value_parser = crate::moment::instant)]
+    /// Restore the state at this time, such as 2026-03-01T08:15:00Z or 10min (ago). This needs a continuous backup. Restore into an empty cluster, unless you undo a deletion with --anew
+    #[arg(long, value_name = "TIME", value_parser = instant)]
     pub until: Option<Timestamp>,
     /// With --until: also bring back the users who were erased after that time. By default, they stay erased
     #[arg(long, requires = "until")]
@@ -107,7 +108,7 @@ fn time_to_keep(text: &str) -> Result<Duration, String> {
 /// # Errors
 /// The remedy, if the time has the unit `m`.
 pub fn refuse_bare_m(text: &str) -> Result<(), &'static str> {
-    if text.split(|letter: char| !letter.is_alphabetic()).any(|unit| unit == "m") {
+    if has_bare_m(text) {
         return Err(
             "m could mean minutes or months; use 3min for three minutes, or 90d for three months",
         );

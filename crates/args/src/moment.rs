@@ -67,7 +67,14 @@ impl Moment {
     }
 }
 
+/// Whether a length of time has the unit `m`. That unit means minutes, but many users write it for months.
+pub(crate) fn has_bare_m(text: &str) -> bool {
+    text.split(|letter: char| !letter.is_alphabetic()).any(|unit| unit == "m")
+}
+
 /// Parses the time of a command that has no `--tz`.
+///
+/// These commands go back within a continuous backup, which covers days. So the unit `m` can't be meant as months.
 pub(crate) fn instant(text: &str) -> Result<Timestamp, String> {
     Moment::parse(text)?.at(Timestamp::now(), None)
 }

@@ -63,6 +63,17 @@ impl PeriodArgs {
         Ok([start, end])
     }
 
+    /// Tells the user how the flags were understood, given their [instants](Self::instants). Empty without a period.
+    #[must_use]
+    pub fn sentence(&self, since: Option<Timestamp>, until: Option<Timestamp>) -> String {
+        match [since, until].map(|instant| instant.map(|instant| self.in_zone(instant))) {
+            [Some(since), Some(until)] => format!("the period is from {since} to {until}"),
+            [Some(since), None] => format!("the period is from {since} on"),
+            [None, Some(until)] => format!("the period is all time before {until}"),
+            [None, None] => String::new(),
+        }
+    }
+
     /// The time of a like or a step, in the user's zone.
     #[must_use]
     pub fn shown(&self, At(time): At) -> String {

@@ -1,6 +1,7 @@
 //! The command line of `likewise remove`, as typed.
 
 use crate::NodeArgs;
+use crate::moment::{Moment, has_bare_m};
 use crate::reads::PeriodArgs;
 
 /// `likewise remove`
@@ -8,6 +9,8 @@ use crate::reads::PeriodArgs;
 #[command(after_help = "Examples:
   likewise remove --user-prefix test-
   likewise remove --prefix blog/ --since 52h --until 50h --yes")]
+#[command(mut_arg("since", |since| since.value_parser(clear_moment)))]
+#[command(mut_arg("until", |until| until.value_parser(clear_moment)))]
 pub struct RemoveArgs {
     /// Only the likes of posts whose ids begin with this text
     #[arg(long, value_name = "TEXT")]
@@ -27,4 +30,14 @@ pub struct RemoveArgs {
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,
+}
+
+/// Refuses the unit `m`. An owner who writes `--until 6m` for six months would remove nearly all likes.
+fn clear_moment(text: &str) -> Result<Moment, String> {
+    let moment = Moment::parse(text)?;
+    if has_bare_m(text) {
+        let remedy = "use min for minutes, as in 6min, or M for months, as in 6M";
+        return Err(format!("m could mean minutes or months; {remedy}"));
+    }
+    Ok(moment)
 }

@@ -79,6 +79,7 @@ impl<'a> Condition<'a> {
 /// If there is no condition, the likes can't be saved, or the node can't be reached or rejects an unlike.
 pub(crate) fn run(args: &RemoveArgs) -> Result<(), ClientError> {
     let condition = Condition::of(args).map_err(ClientError::Usage)?;
+    note(&args.period.sentence(condition.since, condition.until));
     let client = Client::of_current_nodes(&args.node)?;
     // With the id of the process, two commands in one second get different files.
     let now = Timestamp::now().strftime("%Y-%m-%d-%H%M%S");

@@ -107,7 +107,7 @@ fn from_file(
             chosen.merge(entry, value);
             Ok(())
         })?;
-        return anew::run(args, client, &chosen);
+        return anew::run(args, client, &chosen, None);
     }
     let summary = check(&name, progress(size).wrap_read(&mut file))?;
     let json = summary.json();
@@ -158,6 +158,7 @@ fn from_target(
     }
     if let Some(client) = client.filter(|_| args.anew) {
         let chosen = Chosen::new(args);
+        let point = args.until.map(|_| selection.point());
         if args.until.is_none() {
             undeletion::read(&chosen, target, selection, client)?;
         } else {
@@ -166,7 +167,7 @@ fn from_target(
                 Ok(())
             })?;
         }
-        return anew::run(args, client, &chosen);
+        return anew::run(args, client, &chosen, point);
     }
     // This first pass reads and checks every piece, so that a damaged series fails before anything is sent.
     let mut anonymous = Anonymous::default();

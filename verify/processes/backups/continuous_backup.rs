@@ -160,7 +160,10 @@ fn a_deleted_post_comes_back_as_it_was() {
     let anew = ["restore", &site.target, "--anew", "--post", "p"];
     let too_late = run(&site.node.url, &[&anew[..], &["--until", &after]].concat());
     assert!(too_late.code == Some(1) && too_late.stderr.contains("--until"), "{too_late:?}");
-    output(&site.node.url, &[&anew[..], &["--until", &before]].concat());
+    let report = output(&site.node.url, &[&anew[..], &["--until", &before]].concat());
+    let point = report.lines().next().unwrap().split_once(" as of ").unwrap().1;
+    let checked = output(&site.node.url, &["restore", &site.target, "--check", "--until", &before]);
+    assert!(checked.contains(&format!("the state of {point},")), "{report}{checked}");
     assert_eq!(users(&site.node, "p", "like"), ["ann", "dora"]);
     assert_eq!(users(&site.node, "p", "vote:down"), ["ann"]);
     assert_eq!([users(&site.node, "p", "vote:up"), users(&site.node, "q", "like")], [[""; 0]; 2]);

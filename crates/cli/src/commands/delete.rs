@@ -22,7 +22,7 @@ pub(super) fn run(args: &DeleteArgs) -> Result<(), ClientError> {
     }
     let deletes = !args.likes && !args.reopen;
     let explains = wants_remarks(args.json);
-    let likes_before = if deletes && explains { likes_of_all_kinds(&client, &path) } else { None };
+    let likes_before = if deletes && !args.json { likes_of_all_kinds(&client, &path) } else { None };
     let began = Timestamp::now();
     let answer = super::delete_or_reopen(&client, &path, &parameters, args.likes, args.reopen)?;
     let (result, remark) = if args.likes {
@@ -33,7 +33,11 @@ pub(super) fn run(args: &DeleteArgs) -> Result<(), ClientError> {
         (format!("{post}: removed {}", counted(removed, "like")), remark)
     } else {
         let DeletedAnswer { post, deleted, changed } = answer.read()?;
-        let result = format!("{post} {}", if deleted { "is deleted" } else { "takes likes" });
+        let result = match (deleted, likes_before) {
+            (true, Some(likes)) => format!("{post} is deleted, with {}", counted(likes, "like")),
+            (true, None) => format!("{post} is deleted"),
+            (false, _) => format!("{post} takes likes"),
+        };
         let remark = match deleted {
             true => remark_on_deletion(changed, likes_before, began),
             false => remark_on_reopening(changed),
@@ -45,7 +49,7 @@ pub(super) fn run(args: &DeleteArgs) -> Result<(), ClientError> {
     Ok(())
 }
 
-/// The count is only for a remark, so a failure to read it must not keep the post from being deleted.
+/// The count is only for the report, so a failure to read it must not keep the post from being deleted.
 fn likes_of_all_kinds(client: &Client, path: &str) -> Option<u64> {
     #[derive(Deserialize)]
     struct Count {
@@ -56,16 +60,14 @@ fn likes_of_all_kinds(client: &Client, path: &str) -> Option<u64> {
 }
 
 fn remark_on_deletion(changed: bool, likes: Option<u64>, at: Timestamp) -> String {
-    let removed = match likes {
-        _ if !changed => return "the post was deleted already".to_owned(),
+    match likes {
+        _ if !changed => "the post was deleted already".to_owned(),
         Some(0) => {
-            return "warning: the post had no likes; if its id is mistyped, run the same command with --reopen"
-                .to_owned();
+            "warning: the post had no likes; if its id is mistyped, run the same command with --reopen"
+                .to_owned()
         }
-        Some(likes) => counted(likes, "like"),
-        None => "its likes".to_owned(),
-    };
-    format!("removed {removed} at {at:.3}; to undo this, run {RESTORE}")
+        _ => format!("the likes were removed at {at:.3}; to undo this, run {RESTORE}"),
+    }
 }
 
 fn remark_on_reopening(changed: bool) -> String {

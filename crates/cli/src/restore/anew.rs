@@ -10,6 +10,7 @@
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
+use jiff::Timestamp;
 use likewise_api::users::UserAnswer;
 use likewise_api::wording::counted;
 use likewise_args::backup::RestoreArgs;
@@ -43,15 +44,22 @@ struct Report {
     changed: u64,
     void: u64,
     rejected: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    time: Option<String>,
 }
 
-/// Gives the chosen likes again.
+/// Gives the chosen likes again. `point` is the restore point that `--until` has selected.
 pub(super) fn run(
     args: &RestoreArgs,
     client: &Client,
     chosen: &Chosen<'_>,
+    point: Option<Timestamp>,
 ) -> Result<(), ClientError> {
-    let name = args.file.display().to_string();
+    let time = point.map(|point| format!("{point:.3}"));
+    let name = match &time {
+        Some(time) => format!("{} as of {time}", args.file.display()),
+        None => args.file.display().to_string(),
+    };
     chosen.check(&name, client)?;
     if let Some(cause) = client.why_stale() {
         note(&format!(
@@ -62,7 +70,7 @@ pub(super) fn run(
     chosen.give(client, &mut writer).map_err(|cause| {
         cause.after(format!("{} of {name} came back", counted(writer.tally.changed, "like")))
     })?;
-    let report = Report::of(&writer.tally);
+    let report = Report::of(&writer.tally, time);
     print(if args.json { format!("{}\n", json!(report)) } else { report.text(&name) })
 }
 
@@ -178,13 +186,14 @@ impl<'a> Chosen<'a> {
 }
 
 impl Report {
-    fn of(tally: &Tally) -> Self {
+    fn of(tally: &Tally, time: Option<String>) -> Self {
         let Tally { accepted, changed, void, ref rejected, .. } = *tally;
         Self {
             likes: accepted.saturating_add(rejected.count),
             changed,
             void,
             rejected: rejected.count,
+            time,
         }
     }
 

@@ -27,6 +27,7 @@ fn a_time_zone_applies_to_the_dates_that_are_read_and_to_the_times_that_are_prin
         ("received", "2024-04-01T01:59:59+02:00 ann likes p"),
         ("history p", "2024-04-01T00:00:00+02:00 1"),
         ("top", "1 p"),
+        ("total", "1 like"),
     ] {
         assert_eq!(words(&node, &format!("{command} {day}")), expected);
     }
@@ -52,7 +53,7 @@ fn a_period_keeps_each_second_of_which_it_has_a_part() {
 
 #[test]
 fn an_empty_or_reversed_period_is_an_error_that_says_what_until_means() {
-    for command in ["top", "users p", "likes ann", "received", "history p"] {
+    for command in ["top", "total", "users p", "likes ann", "received", "history p"] {
         for since in ["2024-03-31", "1h"] {
             let period = ["--since", since, "--until", "2024-03-31"];
             let ended =
@@ -68,4 +69,37 @@ fn an_imported_like_without_a_time_is_in_no_period() {
     let node = node_with_likes();
     assert_eq!(words(&node, "top --since 1h"), "");
     assert_eq!(words(&node, "likes dan"), "- p");
+}
+
+#[test]
+fn a_removal_refuses_the_unit_m_and_offers_minutes_and_months() {
+    let node = node_with_likes();
+    for flag in ["--since", "--until"] {
+        for age in ["6m", "6 m", "1y6m", "6m 1d"] {
+            let ended = run(&node.url, &["remove", flag, age]);
+            let offers_both = ended.stderr.contains("6min") && ended.stderr.contains("6M");
+            assert!(ended.code == Some(2) && offers_both, "{flag} {age}: {ended:?}");
+        }
+    }
+    for (age, likes) in [("600min", 3), ("600M", 0), ("600months", 0), ("600ms", 3)] {
+        let ended = run(&node.url, &["remove", "--until", age]);
+        assert!(ended.stdout.contains(&format!("would remove {likes} likes")), "{age}: {ended:?}");
+    }
+    assert_eq!(words(&node, "total --until 600m"), "3 likes", "a read takes m for minutes");
+}
+
+#[test]
+fn a_removal_prints_the_moments_of_its_period() {
+    let node = node_with_likes();
+    for (period, expected) in [
+        ("--since 2024-03-01", "from 2024-03-01T00:00:00Z on"),
+        ("--until 2024-03-01", "all time before 2024-03-01T00:00:00Z"),
+        (
+            "--since 2024-03-01 --until 2024-04-01 --tz Europe/Berlin",
+            "from 2024-03-01T00:00:00+01:00 to 2024-04-01T00:00:00+02:00",
+        ),
+    ] {
+        let ended = run(&node.url, &Vec::from_iter(["remove"].into_iter().chain(period.split(' '))));
+        assert!(ended.stderr.starts_with(&format!("the period is {expected}\n")), "{ended:?}");
+    }
 }

@@ -107,14 +107,23 @@ fn a_click_without_effect_says_why() {
 }
 
 #[test]
-fn a_deletion_says_what_it_has_removed_and_how_to_undo_it() {
+fn a_deletion_counts_the_likes_of_all_kinds_also_without_a_terminal() {
+    let node = in_memory();
+    output(&node.url, &["like", "p", "ann"]);
+    output(&node.url, &["like", "p", "ann", "--kind", "heart"]);
+    assert_eq!(output(&node.url, &["delete", "p"]), "p is deleted, with 2 likes\n");
+    assert_eq!(output(&node.url, &["delete", "p"]), "p is deleted, with 0 likes\n");
+}
+
+#[test]
+fn a_deletion_says_when_it_has_removed_the_likes_and_how_to_undo_it() {
     let node = in_memory();
     output(&node.url, &["like", "p", "ann"]);
     output(&node.url, &["like", "p", "ann", "--kind", "heart"]);
     assert!(remark(&node, "delete typo").contains("had no likes"));
     let deleted = remark(&node, "delete p");
     assert!(
-        deleted.starts_with("removed 2 likes at 20") && deleted.contains("--anew"),
+        deleted.starts_with("the likes were removed at 20") && deleted.contains("--anew"),
         "{deleted}"
     );
     assert!(remark(&node, "delete p").contains("deleted already"));

@@ -266,7 +266,7 @@ fn a_like_without_a_time_is_in_no_period_and_returns_without_a_time() {
 
     let by_age = run(&["remove", "--until", "1d", "--yes"]);
     assert_eq!(by_age.stdout, "would remove 0 likes\n");
-    assert_eq!(by_age.stderr, "the period leaves out 1 like without a time\n");
+    assert!(by_age.stderr.ends_with("the period leaves out 1 like without a time\n"), "{by_age:?}");
     let by_user = run(&["remove", "--user-prefix", "test-", "--yes"]);
     assert!(by_user.stdout.ends_with("\nremoved 1 like\n"), "{by_user:?}");
     assert!(stored(&node.url).is_empty());
