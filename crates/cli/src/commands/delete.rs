@@ -22,7 +22,8 @@ pub(super) fn run(args: &DeleteArgs) -> Result<(), ClientError> {
     }
     let deletes = !args.likes && !args.reopen;
     let explains = wants_remarks(args.json);
-    let likes_before = if deletes && !args.json { likes_of_all_kinds(&client, &path) } else { None };
+    let likes_before =
+        if deletes && !args.json { likes_of_all_kinds(&client, &path) } else { None };
     let began = Timestamp::now();
     let answer = super::delete_or_reopen(&client, &path, &parameters, args.likes, args.reopen)?;
     let (result, remark) = if args.likes {
