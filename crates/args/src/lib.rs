@@ -6,7 +6,7 @@
 use std::path::PathBuf;
 
 use clap::Subcommand;
-use clap::builder::PossibleValuesParser;
+use clap::builder::{NonEmptyStringValueParser, PossibleValuesParser};
 use likewise_api::check::names::Name;
 
 pub mod backup;
@@ -222,6 +222,12 @@ pub struct EraseArgs {
 pub struct ExportArgs {
     /// The file to write, or `-` for standard output
     pub file: PathBuf,
+    /// Only the likes and unlikes of this user
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
+    pub user: Option<String>,
+    /// Only the likes and unlikes of posts whose ids begin with this text
+    #[arg(long, value_name = "TEXT", value_parser = NonEmptyStringValueParser::new())]
+    pub prefix: Option<String>,
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,

@@ -4,15 +4,17 @@
 //! version. Importing an export is therefore a merge: it can be repeated, and several exports can be imported in any
 //! order.
 
-use std::io::{self, BufRead, BufReader, IsTerminal};
+use std::io::{self, BufRead, BufReader, IsTerminal, Read};
 
 use likewise_archive::file;
+use likewise_archive::reading::BLOCK_BYTES;
 use likewise_args::ExportArgs;
+use likewise_import::like::Line;
 
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::output::print;
-use crate::transfer::{check_ending, copy, is_dash};
+use crate::transfer::{check_ending, copy, is_dash, progress};
 
 /// The remedy for the name of another format.
 const OTHER_FORMAT: &str = r#"an export has one JSON object per line, so name it like likes.jsonl, or convert it:
@@ -29,13 +31,44 @@ pub(crate) fn run(args: &ExportArgs) -> Result<(), ClientError> {
     let input = client.export()?;
     if is_dash(&args.file) && io::stdout().is_terminal() {
         // A block may end within a character, which `print` could not check.
-        for line in BufReader::new(input).lines() {
-            print(line.map_err(|error| client.disconnected(error))? + "\n")?;
+        return copy_lines(args, &client, input, |lines| print(lines));
+    }
+    let copy_to = |write: &mut dyn FnMut(&[u8]) -> Result<(), ClientError>| {
+        if args.user.is_none() && args.prefix.is_none() {
+            return copy(&client, input, write);
         }
-        return Ok(());
-    }
+        copy_lines(args, &client, progress(None).wrap_read(input), write)
+    };
     if is_dash(&args.file) {
-        return copy(&client, input, |block| print(block));
+        return copy_to(&mut |block| print(block));
     }
-    file::replace(&args.file, |pending| copy(&client, input, |block| Ok(pending.write(block)?)))
+    file::replace(&args.file, |pending| copy_to(&mut |block| Ok(pending.write(block)?)))
+}
+
+/// Passes the lines that match `--user` and `--prefix` to `write`, unchanged and in blocks of whole lines.
+///
+/// The node does not filter, because its response could then stay silent for longer than a proxy waits.
+fn copy_lines(
+    args: &ExportArgs,
+    client: &Client,
+    input: impl Read,
+    mut write: impl FnMut(&[u8]) -> Result<(), ClientError>,
+) -> Result<(), ClientError> {
+    let mut block = Vec::new();
+    for text in BufReader::with_capacity(BLOCK_BYTES, input).lines() {
+        let text = text.map_err(|error| client.disconnected(error))?;
+        let Ok(line) = serde_json::from_str::<Line<'_>>(&text) else {
+            return Err(ClientError::Answer { url: client.url().to_owned(), answer: text });
+        };
+        let is_of_user = args.user.as_deref().is_none_or(|user| line.user == user);
+        if is_of_user && line.post.starts_with(args.prefix.as_deref().unwrap_or_default()) {
+            block.extend(text.as_bytes());
+            block.push(b'\n');
+        }
+        if block.len() >= BLOCK_BYTES {
+            write(&block)?;
+            block.clear();
+        }
+    }
+    write(&block)
 }

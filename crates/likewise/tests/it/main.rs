@@ -30,6 +30,7 @@ mod revocation;
 mod init;
 mod help;
 mod import;
+mod export;
 mod watch;
 mod changes;
 mod changes_command;
