@@ -39,6 +39,11 @@ class Reads(BothClients):
         total = self.likes.total("ann/", kind="*")
         self.assertEqual((total["likes"], total["posts"]), (4, 2))
 
+    def test_a_total_takes_a_period(self) -> None:
+        total = self.likes.total("ann/", kind="*", since=day(2), until=day(4))
+        self.assertEqual(total, {"prefix": "ann/", "kind": "*", "likes": 2})
+        self.assertEqual(self.likes.total(since=timedelta(hours=1))["likes"], 0)
+
     def test_a_feed_has_kinds_and_likers(self) -> None:
         first, empty = self.likes.query(["ann/1", 7], user="bob", kind="*", newest=1, among=["carl"])
         thumbs = first["kinds"]["👍"]

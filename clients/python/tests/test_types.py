@@ -41,6 +41,7 @@ class Types(Case):
             (list[answers.Ranked], list(likes.top(kind="vote:up", minus="vote:down"))),
             (list[answers.Step], likes.history("a/1")),
             (answers.Total, likes.total(kind="*")),
+            (answers.Total, likes.total(since="1h")),
             (list[answers.Line], list(likes.export())),
             (list[answers.ChangesPage], list(likes.changes())),
         ]

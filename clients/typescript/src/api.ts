@@ -102,10 +102,13 @@ export interface HistoryStep {
   likes: number;
 }
 
-export interface Total {
+export interface TotalOfPeriod {
   prefix?: string;
   kind?: string;
   likes: number;
+}
+
+export interface Total extends TotalOfPeriod {
   posts: number;
   kinds?: Record<string, number>;
 }

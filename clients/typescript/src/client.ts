@@ -171,7 +171,10 @@ export class Likewise {
   }
 
   /** The likes and the liked posts of a scope, such as an author's karma. */
-  total(options: options.ScopeOptions = {}): Promise<api.Total> {
+  total(options?: options.ScopeOptions & { since?: undefined; until?: undefined }): Promise<api.Total>;
+  /** The likes that a scope has received in a period, such as an author's unread likes. */
+  total(options: options.TotalOptions): Promise<api.TotalOfPeriod>;
+  total(options: options.TotalOptions = {}): Promise<api.TotalOfPeriod> {
     return this.#request("GET", "v1/total", options);
   }
 

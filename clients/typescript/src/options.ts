@@ -87,16 +87,19 @@ export interface ScopeOptions extends KindOptions {
   prefix?: string;
 }
 
-export interface TopOptions extends ScopeOptions {
+export interface TotalOptions extends ScopeOptions {
+  /** Only likes from this time on count. */
+  since?: Time;
+  /** Only likes before this time count. */
+  until?: Time;
+}
+
+export interface TopOptions extends TotalOptions {
   /**
    * Ranks by `score`, which is the count of `kind` minus the count of this kind or group, such as "vote:down".
    * The list has only posts with a like of `kind`.
    */
   minus?: string;
-  /** Only likes from this time on count. */
-  since?: Time;
-  /** Only likes before this time count. */
-  until?: Time;
   /** Posts on a page. */
   limit?: number;
 }

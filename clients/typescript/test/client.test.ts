@@ -333,6 +333,7 @@ test("lists have all pages, and reads know kinds, scopes and times", async (t) =
   deepEqual((await Array.fromAsync(likes.top(all))).map((post) => post.likes), [2, 2, 1, 1]);
   const total = await likes.total({ prefix: "ann/", kind: "*" });
   deepEqual([total.likes, total.posts, total.kinds], [5, 3, { "👍": 5 }]);
+  deepEqual(await likes.total({ prefix: "ann/", kind: "*", since: day(2), until: day(4) }), { prefix: "ann/", kind: "*", likes: 2 });
   equal((await likes.user("u1", { kind: "*" })).likes, 2);
   const [post] = await likes.query(["ann/1"], { kind: "*", user: "u1", newest: 1, among: ["u4", "u5"] });
   const { liked, newest, among } = post.kinds?.["👍"] ?? {};

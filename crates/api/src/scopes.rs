@@ -44,9 +44,10 @@ pub struct TotalAnswer<'a> {
     pub kind: Option<&'a str>,
     /// How many likes the posts have.
     pub likes: u64,
-    /// How many of the posts have likes.
-    pub posts: u64,
-    /// The count of each of the 200 kinds with the most likes. Only if the request asks for several kinds.
+    /// How many of the posts have likes. Absent if the request has a period.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub posts: Option<u64>,
+    /// The count of each of the 200 kinds with the most likes. Only if the request asks for several kinds, and has no period.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kinds: Option<BTreeMap<String, u64>>,
 }

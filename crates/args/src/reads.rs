@@ -189,6 +189,9 @@ pub struct TotalArgs {
     /// Prefix of the ids of the posts, which must end in a slash. For example, `ann/` selects the posts `ann/1` and
     /// `ann/2`. The default is all posts
     pub prefix: Option<String>,
+    /// The period.
+    #[command(flatten)]
+    pub period: PeriodArgs,
     /// Kind of the likes, such as `bookmark`. You can also give a group of kinds such as `vote:`, or `'*'` for all
     /// kinds
     #[arg(long, default_value = "like")]

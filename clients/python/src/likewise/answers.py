@@ -104,7 +104,8 @@ class Total(TypedDict):
     prefix: NotRequired[str]
     kind: NotRequired[str]
     likes: int
-    posts: int
+    posts: NotRequired[int]
+    """Absent with `since` or `until`, as is `kinds`."""
     kinds: NotRequired[dict[str, int]]
 
 

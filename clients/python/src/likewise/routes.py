@@ -403,9 +403,14 @@ class Routes:
         """The number of likes that a user has given, and whether the user is erased."""
         return self._client_request("GET", "users", user, kind=kind)
 
-    def total(self, prefix: str | None = None, *, kind: str = "like") -> Steps[answers.Total]:
-        """The numbers of likes and of liked posts: all, or those with a prefix that ends in "/"."""
-        return self._client_request("GET", "total", prefix=prefix, kind=kind)
+    def total(
+        self, prefix: str | None = None, *, kind: str = "like", since: Moment = None, until: Moment = None
+    ) -> Steps[answers.Total]:
+        """The numbers of likes and of liked posts: all, or those with a prefix that ends in "/".
+
+        With `since` or `until`, the answer has only the number of likes that were given in that period.
+        """
+        return self._client_request("GET", "total", prefix=prefix, kind=kind, since=since, until=until)
 
     def history(
         self,

@@ -146,14 +146,16 @@ pub(super) fn received(args: &ReceivedArgs) -> Result<(), ClientError> {
 
 pub(super) fn total(args: &TotalArgs) -> Result<(), ClientError> {
     let prefix = parameters([("prefix", &args.prefix)]);
-    let path = format!("/v1/total?kind={}{prefix}", encoded(&args.kind));
+    let period = period(&args.period)?;
+    let path = format!("/v1/total?kind={}{prefix}{period}", encoded(&args.kind));
     let answer = Client::of(&args.node)?.get(&path)?;
     if args.json {
         return print(format!("{answer}\n"));
     }
     let TotalAnswer { likes, posts, kinds, .. } = answer.read()?;
     let kinds = by_kind(kinds.iter().flatten().map(|(kind, &likes)| (kind, likes)));
-    print(format!("{} of {}{kinds}\n", counted(likes, "like"), counted(posts, "post")))
+    let posts = posts.map(|posts| format!(" of {}", counted(posts, "post"))).unwrap_or_default();
+    print(format!("{}{posts}{kinds}\n", counted(likes, "like")))
 }
 
 pub(super) fn history(args: &HistoryArgs) -> Result<(), ClientError> {

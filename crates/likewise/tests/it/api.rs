@@ -20,6 +20,7 @@ mod scores;
 mod shards;
 mod streams;
 mod times;
+mod totals;
 mod unlikes;
 pub(crate) mod visitors;
 

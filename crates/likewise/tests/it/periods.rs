@@ -99,7 +99,8 @@ fn a_removal_prints_the_moments_of_its_period() {
             "from 2024-03-01T00:00:00+01:00 to 2024-04-01T00:00:00+02:00",
         ),
     ] {
-        let ended = run(&node.url, &Vec::from_iter(["remove"].into_iter().chain(period.split(' '))));
+        let ended =
+            run(&node.url, &Vec::from_iter(["remove"].into_iter().chain(period.split(' '))));
         assert!(ended.stderr.starts_with(&format!("the period is {expected}\n")), "{ended:?}");
     }
 }

@@ -133,11 +133,12 @@ fn events(stream: Client) -> impl Iterator<Item = Value> {
 ///
 /// This list and the next one try the parameters that change what a read shows. A new route need not be listed, because
 /// `api/access/without_account.rs` checks for every route that a visitor sees no likers who are hidden.
-const COUNTS: [&str; 9] = [
+const COUNTS: [&str; 10] = [
     "GET /v1/posts/blog%2Fp?kind=KIND",
     "GET /v1/posts/blog%2Fp/reactions?kind=KIND",
     "GET /v1/posts/blog%2Fp/history?kind=KIND",
     "GET /v1/total?prefix=blog/&kind=KIND",
+    "GET /v1/total?prefix=blog/&kind=KIND&since=1h",
     "GET /v1/history?prefix=blog/&kind=KIND",
     "GET /v1/posts/blog%2Fp/events?kind=KIND&changes=false",
     "GET /v1/events?post=blog/p&kind=KIND&changes=false",
@@ -187,6 +188,7 @@ fn public_counts_show_no_user_even_to_an_anonymous_visitor() {
         &[
             "GET /v1/total",
             "GET /v1/total?prefix=",
+            "GET /v1/total?since=1h",
             "GET /v1/history",
             "GET /v1/likes?prefix=blog/",
         ],
@@ -197,6 +199,7 @@ fn public_counts_show_no_user_even_to_an_anonymous_visitor() {
         &[
             "GET /v1/total",
             "GET /v1/total?prefix=",
+            "GET /v1/total?since=1h",
             "GET /v1/history",
             "GET /v1/likes?prefix=blog/",
         ],

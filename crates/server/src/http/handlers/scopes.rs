@@ -7,27 +7,29 @@ use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::scopes::{ReceivedAnswer, TotalAnswer};
 use likewise_state::kinds::SHOWN_KINDS_MAX;
-use likewise_state::query::all::PageOfScope;
+use likewise_state::query::all::{PageOfScope, StepsOfScope};
 use likewise_state::scope::{Scope, Total};
 
 use crate::budgets::visitor::in_turn;
 use crate::http::request::call::Call;
-use crate::http::request::page::{self, LIKED_SINCE, ListOf, ORDER, UNTIL};
+use crate::http::request::page::{self, LIKED_SINCE, ListOf, ORDER, UNTIL, counted_times};
 use crate::http::request::parameter::{CURSOR, KINDS, LIMIT, PREFIX, Parameter, parameters};
 use crate::http::request::parameters::Parameters;
 use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::list;
 use crate::http::response::{json, non_default};
+use crate::timestamp::now;
 
 pub(super) const SCOPE: Parameter =
     PREFIX.about("Only posts whose ids begin with this. It must end in `/`. All posts by default");
 
-parameters!(ToCount: SCOPE, KINDS);
+parameters!(ToCount: SCOPE, KINDS, LIKED_SINCE, UNTIL);
 parameters!(ToList: SCOPE, KINDS, ORDER, LIKED_SINCE, UNTIL, LIMIT.about("Likes per page, 100 by default"), CURSOR);
 
 /// Counts the likes of all posts with a prefix, as known to this node.
 ///
+/// With `since` or `until`, only the likes of that period count, as in `/v1/top`. Several kinds are then added up.
 /// Visitors can ask for any prefix, but not for the total of all posts.
 #[utoipa::path(
     get, path = "/v1/total", operation_id = "getTotal", tag = "posts",
@@ -38,15 +40,23 @@ pub(crate) async fn total(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, requester, visitor, uri, .. } = call;
     let parameters = ToCount::parse(uri)?;
     let scope = scope_to_count(&parameters, requester)?;
-    let read = async { api.node.read_all(&scope).await.map_err(ApiError::from) };
-    let Total { posts, kinds } = in_turn(visitor, read).await?;
-    Ok(json(&TotalAnswer {
-        prefix: scope.prefix,
-        kind: non_default(scope.kinds),
-        likes: kinds.values().sum(),
-        posts,
-        kinds: scope.kinds.one().is_none().then(|| most_liked(kinds)),
-    }))
+    let (since, until) = parameters.since_and_until()?;
+    let (likes, posts, kinds) = match counted_times(since, until, now()) {
+        None => {
+            let read = async { api.node.read_all(&scope).await.map_err(ApiError::from) };
+            let Total { posts, kinds } = in_turn(visitor, read).await?;
+            let likes = kinds.values().sum();
+            (likes, Some(posts), scope.kinds.one().is_none().then(|| most_liked(kinds)))
+        }
+        Some(times) if times.is_empty() => (0, None, None),
+        Some(times) => {
+            let query = StepsOfScope { scope, starts: vec![*times.start()], end: *times.end() };
+            let read = async { api.node.read_all(&query).await.map_err(ApiError::from) };
+            (in_turn(visitor, read).await?.into_iter().sum(), None, None)
+        }
+    };
+    let kind = non_default(scope.kinds);
+    Ok(json(&TotalAnswer { prefix: scope.prefix, kind, likes, posts, kinds }))
 }
 
 /// Keeps only the kinds with the most likes, because visitors can invent any number of kinds.

@@ -1,19 +1,16 @@
 //! `GET /v1/top`: the most liked posts, or those with the highest scores.
 
-use std::ops::RangeInclusive;
-
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::scopes::{TopAnswer, TopPost};
 use likewise_state::id::Kinds;
 use likewise_state::scope::Scope;
 use likewise_state::top::{PastRanking, ScoreRanking, Scored};
-use likewise_state::value::Time;
 
 use crate::http::limits::TOP_DEFAULT;
 use crate::http::request::call::Call;
 use crate::http::request::cursor;
-use crate::http::request::page::UNTIL;
+use crate::http::request::page::{UNTIL, counted_times};
 use crate::http::request::parameter::{
     CURSOR, Form, KINDS, LIMIT, PREFIX, Parameter, SINCE, parameters, query,
 };
@@ -76,15 +73,6 @@ pub(crate) async fn list(call: Call<'_>) -> Result<Response, ApiError> {
         cursor::write(Some(number), &[&last.post])
     });
     Ok(json(&TopAnswer { kind: non_default(kinds), posts, next }))
-}
-
-/// The times of the likes that count, or `None` if all likes count.
-fn counted_times(since: Option<u32>, until: Option<u32>, now: u32) -> Option<RangeInclusive<Time>> {
-    since.or(until)?;
-    let first = Time::new(since.unwrap_or(0).max(1))?;
-    let last = until.map_or(now, |until| until.saturating_sub(1).min(now));
-    // No like is older than the first second, so a period that ends before that second is empty.
-    Some(Time::new(last).map_or(Time::MAX..=Time::new(1)?, |last| first..=last))
 }
 
 /// The kinds that the value of `minus` names, if the requester may count them, and if some of `kinds` are left.

@@ -1,5 +1,7 @@
 //! The parameters of a list of likes: its order, its times, and the page.
 
+use std::ops::RangeInclusive;
+
 use likewise_state::id::Kinds;
 use likewise_state::like_list::LikeList;
 use likewise_state::page::{Listed, Order, PageRequest};
@@ -68,6 +70,19 @@ impl<const N: usize> Parameters<'_, N> {
             after.map(|(at, [post, user, kind])| Listed { post, user, kind, at: Time::new(at) });
         Ok(PageRequest { order, times, after, limit: self.limit(PAGE_DEFAULT)? + 1 })
     }
+}
+
+/// The times of the likes that count in a ranking or a total, or `None` if all likes count.
+pub(crate) fn counted_times(
+    since: Option<u32>,
+    until: Option<u32>,
+    now: u32,
+) -> Option<RangeInclusive<Time>> {
+    since.or(until)?;
+    let first = Time::new(since.unwrap_or(0).max(1))?;
+    let last = until.map_or(now, |until| until.saturating_sub(1).min(now));
+    // No like is older than the first second, so a period that ends before that second is empty.
+    Some(Time::new(last).map_or(Time::MAX..=Time::new(1)?, |last| first..=last))
 }
 
 /// Cuts the likes of a [page](Parameters::page) to what the client wants. Returns the cursor for the next page, if there is one.
