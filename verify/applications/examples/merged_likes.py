@@ -146,7 +146,8 @@ class Merges(unittest.TestCase):
         self.likes.delete_post("a")
         self.merge("user", ("8", "9"))
         self.likes.erase_user("8")
-        self.expect(("a", "7"), ("x", ""))
+        # A notification keeps its ids, and loses its user when one of these ids is deleted.
+        self.expect(("a", ""), ("x", ""))
 
     def test_a_like_that_is_gone_before_its_wait_ends_is_told_when_it_returns(self) -> None:
         self.like(("a", "7"), ("b", "7"), ("c", "8"))
