@@ -57,7 +57,7 @@ test("a mistaken deletion or erasure is undone, and other removals and later cli
     if (isAboutUser) await site.eraseUser("ann");
     else await site.deletePost("hello");
     await waitUntilSaved(t, site);
-    const undo = command.replace("s3://backups/likes", "target").replace("10m", before);
+    const undo = command.replace("s3://backups/likes", "target").replace("10min", before);
     site.run(undo);
     site.model.deletedPosts.delete("hello");
     site.model.erasedUsers.delete("ann");
