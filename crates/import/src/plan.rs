@@ -6,11 +6,11 @@ use likewise_state::id::Kind;
 use crate::cells::id::Style;
 use crate::cells::names::{AT, Names};
 use crate::cells::template::{Column, Template};
-use crate::cells::words::{flag, is_any, is_digits};
-use crate::doubt::{Doubt, jq, typed};
+use crate::cells::words::{flag, is_any, is_digits, is_same_value};
+use crate::doubt::{Doubt, Flag, jq, typed};
 use crate::plan::apply::is_removal;
 use crate::plan::survey::{Profile, Survey};
-use crate::plan::vocabulary::{DELETED, LIKED, REACTION, TIME};
+use crate::plan::vocabulary::{ACTIONS, DELETED, LIKED, REACTION, TIME};
 use crate::reading::{DateOrder, Ids, Reading};
 use crate::rows::json::key_of_rows;
 use crate::rows::layout::Layout;
@@ -18,6 +18,7 @@ use crate::rows::table::quoting::Marks;
 
 pub(crate) mod survey;
 mod vocabulary;
+mod codes;
 mod suspects;
 mod header;
 mod apply;
@@ -73,7 +74,15 @@ struct Planner<'a> {
     plan: Plan,
     names: Names<'a>,
     survey: &'a Survey,
+    signals: Vec<Signal>,
     doubts: Vec<Doubt>,
+}
+
+/// A column of the kind or the time that applications leave empty in a row that is no like.
+struct Signal {
+    column: usize,
+    /// The flag that keeps the column in use when another flag names it. `None` if the user has given that flag.
+    flag: Option<Flag>,
 }
 
 impl Plan {
@@ -103,12 +112,29 @@ impl Plan {
         planner.find_kind();
         planner.find_time().map_err(|problem| vec![Doubt::new(problem)])?;
         planner.plan.without_time = planner.remedy_for_no_time(reading);
-        planner.find_suspects(reading);
+        planner.find_signals(reading);
+        planner.find_suspects();
         planner.read_values(layout, marks, reading);
         let Planner { mut plan, names, doubts, .. } = planner;
         plan.ignored = names.free();
         plan.settled = names.settled;
         if doubts.is_empty() { Ok(plan) } else { Err(doubts) }
+    }
+
+    /// Whether a column has another use than to skip rows.
+    fn reads(&self, column: usize) -> bool {
+        let templates = [&self.post, &self.user].into_iter().chain(&self.kind).chain(&self.at);
+        let states = self.liked.iter().map(|test| test.column).chain(self.seen);
+        templates.flat_map(Template::indexes).chain(states).any(|used| used == column)
+    }
+
+    /// Whether `--deleted` says what this value of a column means. Without a list, it knows true, false and times.
+    fn names_value(&self, column: usize, value: &str) -> bool {
+        let mut tests = self.deleted.iter().filter(|test| test.column == column);
+        tests.any(|test| match &test.values {
+            Some(named) => named.iter().any(|named| is_same_value(named, value)),
+            None => value.is_empty() || is_removal(value).is_some() || says_no(value),
+        })
     }
 
     /// The group of all kinds in `--map`, if they have one.
@@ -142,7 +168,7 @@ impl<'a> Planner<'a> {
             is_export,
             ..Plan::default()
         };
-        Ok(Self { plan, names, survey, doubts: Vec::new() })
+        Ok(Self { plan, names, survey, signals: Vec::new(), doubts: Vec::new() })
     }
 
     /// The first free column whose simplified name and values pass a test. It is taken.
@@ -254,6 +280,34 @@ impl<'a> Planner<'a> {
         Ok(())
     }
 
+    /// Finds the [signals](Signal), unless a column says which rows are likes.
+    fn find_signals(&mut self, reading: &Reading) {
+        let Self { plan, names, survey, signals, .. } = self;
+        if plan.liked.is_some() {
+            return;
+        }
+        let signal = |flag, template: &Template, given: &Option<String>| {
+            let flag = given.is_none().then(|| (flag, names.flag(template)));
+            Some(Signal { column: template.indexes().next()?, flag })
+        };
+        // Only in a column `kind` of plain kinds does an empty field stand for a like, as in an export.
+        let is_reaction = |&Signal { column, .. }: &Signal| {
+            let has_votes = survey.columns[column].has_only(|value| value.contains(':'));
+            plan.map.is_empty() && (names.plain[column] != "kind" || has_votes)
+        };
+        let kind = plan.kind.as_ref().and_then(|kind| signal("--kind", kind, &reading.kind));
+        signals.extend(kind.filter(is_reaction));
+        // A table of all that users have done with posts has `liked_at` beside `viewed_at`.
+        let has_dates = |column: usize| survey.columns[column].has_dates(&names.plain[column]);
+        let has_other_time = names.free().into_iter().chain(names.settled.clone()).any(has_dates);
+        let is_action = |&Signal { column, .. }: &Signal| {
+            let name = &names.plain[column];
+            name == "liked" || (ACTIONS.occur_in(name) && has_other_time)
+        };
+        let time = plan.at.as_ref().and_then(|at| signal("--at", at, &reading.at));
+        signals.extend(time.filter(is_action));
+    }
+
     /// Empty if most values are times, because a few wrong ones are no reason to drop the others.
     fn remedy_for_no_time(&self, reading: &Reading) -> String {
         let columns = Vec::from_iter(self.plan.at.iter().flat_map(Template::indexes));
@@ -273,7 +327,7 @@ impl<'a> Planner<'a> {
 
     /// Decides how ids and dates are written.
     fn read_values(&mut self, layout: &Layout, marks: &Marks, reading: &Reading) {
-        let Self { plan, names, survey, doubts } = self;
+        let Self { plan, names, survey, doubts, .. } = self;
         let table = if let Layout::Table(table) = layout { Some(table) } else { None };
         let texts = [&plan.post, &plan.user].into_iter().chain(&plan.kind);
         doubts.extend(texts.flat_map(Template::indexes).find_map(|at| marks.doubt(table?, at)));

@@ -26,8 +26,8 @@ pub fn text(analysis: &Analysis, source: &Source) -> Result<String, Fault> {
     let summary = &analysis.pass.summary;
     let mut lines = vec![(source.name.as_str(), form(analysis, source)?)];
     lines.extend(columns(analysis));
-    let values =
-        with_few_values(analysis).map(|(name, column)| shortened(name) + " has " + &column.shown());
+    let values = with_few_values(analysis)
+        .map(|(name, column)| shortened(name) + " has " + &column.shown(|_| true));
     lines.extend(values.map(|text| ("ignored", text)));
     lines.extend(summary.examples.iter().map(|like| ("for example", example(like))));
     lines.push(("kinds", kinds(summary)));
@@ -134,7 +134,7 @@ fn columns(analysis: &Analysis) -> Vec<(&'static str, String)> {
 fn with_few_values(analysis: &Analysis) -> impl Iterator<Item = (&String, &Profile)> {
     let Analysis { plan, pass, .. } = analysis;
     let ignored = plan.ignored.iter().map(|&at| (&pass.names[at], &pass.survey.columns[at]));
-    ignored.filter(|(_, column)| column.has_codes()).take(LISTED_MAX)
+    ignored.filter(|(_, column)| column.has_few_values()).take(LISTED_MAX)
 }
 
 /// What the rows that say "not liked" do to the likes that the cluster has already. That depends on how the column was found.

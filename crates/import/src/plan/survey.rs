@@ -9,16 +9,17 @@ use crate::cells::row::{Cell, Form, Row};
 use crate::cells::words;
 use crate::doubt::excerpt;
 use crate::plan::apply::is_removal;
+use crate::plan::vocabulary::is_verdict;
 
-/// The different values of a column that are kept, and the bytes of each. A column with more is no flag and no vote.
+/// The different values of a column that are kept, and the bytes of each.
 const VALUES_MAX: usize = 32;
 const VALUE_BYTES_MAX: usize = 100;
 
-/// A column with more different values than this is no enumeration of votes, states or types.
-const CODES_MAX: usize = 10;
+/// The values that a message lists.
+const SHOWN_MAX: usize = 10;
 
-/// The rows in which a column of many values is searched for a repeat.
-const REPEATS_ROWS_MAX: u64 = 10_000;
+/// The rows that show how the values of a column repeat.
+const SAMPLE_MAX: u16 = 10_000;
 
 /// The values of a column that show whether it holds times.
 const TIMES_TRIED: u32 = 100;
@@ -46,13 +47,17 @@ pub(crate) struct Profile {
     pub(crate) filled: u64,
     /// The `filled` rows whose value is no placeholder, such as 0.
     pub(crate) set: u64,
+    /// The first different placeholders.
+    pub(crate) placeholders: Vec<String>,
     /// The date with which this column says "never", such as 1900-01-01. Comparing with it is faster than reading each date.
     never: Option<String>,
     /// The first different [values](Cell::value), and whether there are more.
     pub(crate) values: Vec<String>,
     pub(crate) has_more: bool,
     /// Whether one of those values is in several rows.
-    pub(crate) has_repeats: bool,
+    has_repeats: bool,
+    /// For each of the first rows that has a value: the row's position from 1, and the place of its value in `values`.
+    pub(crate) sample: Vec<(u16, Option<u8>)>,
     pub(crate) has_negative: bool,
     /// How many values are not made of digits.
     pub(crate) texts: u64,
@@ -82,9 +87,10 @@ impl Survey {
         if self.columns.len() < row.len() {
             self.columns.resize_with(row.len(), Profile::default);
         }
+        let sampled = u16::try_from(self.rows).ok().filter(|&index| index <= SAMPLE_MAX);
         for (profile, cell) in self.columns.iter_mut().zip(row.cells()) {
             if cell.form != Form::Absent {
-                profile.add(row.number, cell);
+                profile.add(row.number, sampled, cell);
             }
         }
     }
@@ -96,7 +102,7 @@ impl Survey {
 }
 
 impl Profile {
-    fn add(&mut self, row: u64, cell: Cell<'_>) {
+    fn add(&mut self, row: u64, sampled: Option<u16>, cell: Cell<'_>) {
         self.present += 1;
         self.has_list |= cell.form == Form::List;
         self.ids.add(cell);
@@ -106,13 +112,19 @@ impl Profile {
         if !is_number {
             self.add_text(row, value);
         }
-        let is_searched = !self.has_more || (!self.has_repeats && self.present < REPEATS_ROWS_MAX);
-        let is_known = is_searched && self.has(|known| known == value);
+        let is_searched = !self.has_more || sampled.is_some();
+        let searched = if is_searched { &self.values[..] } else { &[] };
+        let mut place = searched.iter().position(|known| known == value);
+        let is_known = place.is_some();
         self.has_repeats |= is_known;
         if !is_known && !self.has_more {
             self.has_more = self.values.len() == VALUES_MAX || value.len() > VALUE_BYTES_MAX;
-            self.values.extend((!self.has_more).then(|| value.to_owned()));
+            if !self.has_more {
+                place = Some(self.values.len());
+                self.values.push(value.to_owned());
+            }
         }
+        self.sample.extend(sampled.map(|index| (index, place.map(|place| place as u8))));
         if !is_known && self.tried < TIMES_TRIED && !self.has_list {
             self.try_time(value);
         }
@@ -121,6 +133,13 @@ impl Profile {
             false => date::is_placeholder(value) || self.never.as_deref() == Some(value),
         };
         self.set += u64::from(!is_unset);
+        if is_unset
+            && self.placeholders.len() < VALUES_MAX
+            && value.len() <= VALUE_BYTES_MAX
+            && !self.placeholders.iter().any(|known| known == value)
+        {
+            self.placeholders.push(value.to_owned());
+        }
     }
 
     fn add_text(&mut self, row: u64, value: &str) {
@@ -187,18 +206,32 @@ impl Profile {
     pub(crate) fn is_key(&self, name: &str, index: usize, has_named_key: bool) -> bool {
         let is_unique = self.has_more && !self.has_repeats;
         let may_be_key = if name.ends_with("id") { !has_named_key } else { index == 0 };
-        name.is_empty() || KEYS.contains(&name) || (is_unique && may_be_key)
+        // Two exports in one file have each key twice.
+        let is_spread = 2 * self.values.len() as u64 >= self.filled && !self.has_negative;
+        let is_named = (name.is_empty() || KEYS.contains(&name)) && (self.has_more || is_spread);
+        (is_named || (is_unique && may_be_key)) && !self.has_verdicts()
     }
 
-    /// Whether the column has only a few different values.
-    pub(crate) const fn has_codes(&self) -> bool {
-        !self.has_more && !self.has_list && self.filled > 0 && self.values.len() <= CODES_MAX
+    /// Whether at least a tenth of the known values are [verdicts](is_verdict). A single one can be a title, such as "Love".
+    pub(crate) fn has_verdicts(&self) -> bool {
+        10 * self.count(is_verdict) >= self.values.len().max(1)
     }
 
-    /// The first values of the column, for a message.
-    pub(crate) fn shown(&self) -> String {
-        let shown = Vec::from_iter(self.values.iter().take(CODES_MAX).map(|value| excerpt(value)));
-        shown.join(", ") + if self.has_codes() { "" } else { " and more" }
+    /// Whether a message can list all values of the column.
+    pub(crate) const fn has_few_values(&self) -> bool {
+        !self.has_more && !self.has_list && self.filled > 0 && self.values.len() <= SHOWN_MAX
+    }
+
+    /// The first values of the column that pass a test, for a message.
+    pub(crate) fn shown(&self, test: impl Fn(&str) -> bool) -> String {
+        let mut passing = self.values.iter().filter(|value| test(value));
+        let shown = Vec::from_iter(passing.by_ref().take(SHOWN_MAX).map(|value| excerpt(value)));
+        shown.join(", ") + if self.has_more || passing.next().is_some() { " and more" } else { "" }
+    }
+
+    /// How many of the known values pass a test.
+    pub(crate) fn count(&self, test: impl Fn(&str) -> bool) -> usize {
+        self.values.iter().filter(|value| test(value)).count()
     }
 
     /// Whether the column has values, and all pass a test. `false` if some values are not known.

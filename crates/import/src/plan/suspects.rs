@@ -1,95 +1,69 @@
-//! The rule for the columns that the plan has no use for. **Such a column needs a flag if it sorts the rows into a few groups.**
+//! **A column needs a flag if it sorts the rows into groups, and neither the plan nor a flag tells those groups apart.**
 //!
-//! Each value is a group, and so are the gaps. If a column has many values or times, all of them are one group, and its
-//! zeros and negative numbers count as gaps. A score, a status, the type of the liked thing and the time of a deletion all
+//! Each [code](super::codes) is a group, and so are the gaps. Values that are no codes are all one group, and zeros and
+//! negative numbers among them count as gaps. A score, a status, the type of the liked thing and the time of a deletion all
 //! sort rows in this way, in any language. Only the user can tell them from a harmless column.
-//!
-//! Columns that tell two rows of one like apart are found by `analysis/repeats.rs`.
 
 use crate::cells::names::Names;
-use crate::cells::words::{flag, words_of};
+use crate::cells::words::flag;
 use crate::doubt::Doubt;
 use crate::plan::survey::Profile;
-use crate::plan::vocabulary::{ACTIONS, HARMLESS, says_no};
+use crate::plan::vocabulary::says_no;
 use crate::plan::{Plan, Planner};
-use crate::reading::Reading;
 
 impl Planner<'_> {
     /// Adds a doubt for each such column.
-    pub(super) fn find_suspects(&mut self, reading: &Reading) {
-        if self.plan.is_export {
-            return;
-        }
-        if reading.at.is_none() && self.plan.liked.is_none() && reading.deleted.is_empty() {
-            self.doubts.extend(self.time_as_mark());
-        }
-        self.doubts.extend(self.missing_reaction());
-        for column in self.names.free() {
-            let (values, name) = (&self.survey.columns[column], self.names.typed(column));
-            let is_only_time =
-                self.plan.at.is_none() && values.has_dates(&self.names.plain[column]);
-            if !is_only_time && !self.sorts_rows(column) {
-                continue;
+    pub(super) fn find_suspects(&mut self) {
+        for column in 0..self.names.all.len() {
+            if !self.plan.is_export && !self.names.settled.contains(&column) {
+                self.doubts.extend(self.doubt_about(column));
             }
-            let problem =
-                format!("column {name} has {}, and may change what a row means", values.shown());
-            let doubt = self.plan.uses(column, &self.names, values, Doubt::new(problem));
-            self.doubts.push(doubt.remedy("if it does not matter", [("--ignore", name)]));
         }
     }
 
-    fn sorts_rows(&self, column: usize) -> bool {
+    fn doubt_about(&self, column: usize) -> Option<Doubt> {
+        let (values, name) = (&self.survey.columns[column], self.names.typed(column));
+        let ignore = ("--ignore", name.clone());
+        if self.plan.reads(column) {
+            // The plan tells all values of such a column apart, which leaves only the gaps.
+            let signal = self.signals.iter().find(|signal| signal.column == column)?;
+            let keep = signal.flag.iter().cloned();
+            let has_gaps = 0 < values.filled && values.filled < values.present;
+            let skip = ("--deleted", format!("{name}="));
+            return (has_gaps && !self.plan.names_value(column, "")).then(|| {
+                Doubt::new(format!("column {name} is empty in some rows, which may be no likes"))
+                    .remedy("to leave them out", Vec::from_iter(keep.clone().chain([skip])))
+                    .remedy("if they are likes", Vec::from_iter(keep.chain([ignore])))
+            });
+        }
+        let is_open = |value: &str| !self.plan.names_value(column, value);
+        let is_only_time = self.plan.at.is_none()
+            && values.has_dates(&self.names.plain[column])
+            && !self.plan.deleted.iter().any(|test| test.column == column && test.values.is_none());
+        (is_only_time || self.sorts_rows(column, is_open)).then(|| {
+            let shown = values.shown(is_open);
+            let problem = format!("column {name} has {shown}, and may change what a row means");
+            let doubt = self.plan.uses(column, &self.names, values, Doubt::new(problem));
+            doubt.remedy("if it does not matter", [ignore])
+        })
+    }
+
+    /// Whether the values that no flag names are several groups, or one group that says no.
+    fn sorts_rows(&self, column: usize, is_open: impl Fn(&str) -> bool) -> bool {
         let (values, name) = (&self.survey.columns[column], &self.names.plain[column]);
-        let is_harmless = words_of(&self.names.all[column]).iter().any(|word| HARMLESS.has(word));
-        if is_harmless || values.has_list || values.is_key(name, column, true) {
+        if values.has_list || values.is_key(name, column, true) {
             return false;
         }
-        if values.tells_time(name) || !values.has_codes() {
-            let is_prose = values.has(|value| value.contains(' ')) && !values.has_dates(name);
-            return 0 < values.set && values.set < self.survey.rows && !is_prose;
+        let has_gaps = values.filled < self.survey.rows && is_open("");
+        if !self.holds_codes(column) {
+            let has_unset = has_gaps || values.placeholders.iter().any(|value| is_open(value));
+            return values.set > 0 && has_unset && !values.is_optional(name);
         }
         // Objects of JSON often have a remark that other objects lack.
         let is_remark = values.filled == values.present && values.has_only(is_plain_word);
-        let has_gaps = values.filled < self.survey.rows && !is_remark;
-        values.values.len() > 1
-            || has_gaps
-            || values.has(|value| flag(value).is_none() && says_no(value))
-    }
-
-    /// Applications empty the column of a vote or a reaction when its user takes it back. Only in a column `kind` of plain
-    /// kinds does an empty field stand for a like, as in an export.
-    fn missing_reaction(&self) -> Option<Doubt> {
-        let Plan { kind, map, liked, deleted, .. } = &self.plan;
-        let column =
-            kind.as_ref().filter(|_| map.is_empty() && liked.is_none())?.indexes().next()?;
-        let (values, name) = (&self.survey.columns[column], self.names.typed(column));
-        let is_settled = self.names.settled.contains(&column)
-            || deleted.iter().any(|test| test.column == column);
-        let is_of_export =
-            self.names.plain[column] == "kind" && !values.has_only(|value| value.contains(':'));
-        let has_gaps = 0 < values.filled && values.filled < values.present;
-        (has_gaps && !is_settled && !is_of_export).then(|| {
-            let kind = ("--kind", self.names.flag(kind.as_ref().expect("it has a column")));
-            Doubt::new(format!("column {name} is empty in some rows, whose users may have taken their reaction back"))
-                .remedy("to leave them out", [kind.clone(), ("--deleted", format!("{name}="))])
-                .remedy("if they are plain likes", [kind, ("--ignore", name)])
-        })
-    }
-
-    /// A table of all that users have done with posts has `liked_at` beside `viewed_at`, and it is empty without a like.
-    fn time_as_mark(&self) -> Option<Doubt> {
-        let column = self.plan.at.as_ref()?.indexes().next()?;
-        let (values, name) = (&self.survey.columns[column], &self.names.plain[column]);
-        let has_dates = |at: usize| self.survey.columns[at].has_dates(&self.names.plain[at]);
-        let has_other_time = self.names.free().into_iter().any(has_dates);
-        let is_mark = name == "liked" || (ACTIONS.occur_in(name) && has_other_time);
-        (is_mark && values.filled < values.present).then(|| {
-            let name = self.names.typed(column);
-            let problem = format!("column {name} is empty in some rows, which may be no likes");
-            let (at, empty) = (("--at", name.clone()), ("--deleted", format!("{name}=")));
-            let doubt = Doubt::new(problem).remedy("to leave them out", [at.clone(), empty]);
-            doubt.remedy("if only their time is unknown", [at])
-        })
+        let groups = values.count(&is_open) + usize::from(has_gaps && !is_remark);
+        groups + usize::from(values.has_more) > 1
+            || values.has(|value| is_open(value) && flag(value).is_none() && says_no(value))
     }
 }
 

@@ -21,9 +21,6 @@ pub(super) const REACTION: Forms =
     Forms("emoji reaction shortcode", "name type kind code key value emoji id");
 pub(super) const TIME: Forms = Forms(TIME_WORDS, TIME_WORDS);
 
-/// Words in the names of usual columns that say nothing about the like.
-pub(super) const HARMLESS: Words =
-    Words("updated modified edited changed read seen notified synced ip");
 /// Parts of names of what the user has done.
 pub(super) const ACTIONS: Words = Words("like vote action favor star");
 
@@ -32,6 +29,11 @@ const AGAINST: Words = Words(
     "- d con against negative 👎 dislike disliked down downvote downvoted down_vote thumbsdown thumbs_down \
      unlike unliked undislike unvote unfavorite undo undone delete deleted remove removed cancel canceled cancelled \
      inactive disabled revoked retracted spam rejected hidden archived",
+);
+
+/// The usual names of reactions that don't speak against a like.
+const REACTIONS: Words = Words(
+    "+1 like liked up upvote thumbsup thumbs_up favorite love heart haha laugh smile wow sad angry",
 );
 
 const AROUND_MARK: &str = "is was soft flag at on date time stamp ts utc";
@@ -44,6 +46,13 @@ const NAME_BYTES_MAX: usize = 32;
 /// Whether a value plainly says that the user does not like the post, as `false`, `-1`, `down` and `removed` do.
 pub(crate) fn says_no(value: &str) -> bool {
     flag(value) == Some(false) || is_negative(value) || AGAINST.has(value)
+}
+
+/// Whether a value is an emoji, or a word for what a user thinks of a post.
+pub(super) fn is_verdict(value: &str) -> bool {
+    let is_emoji = !value.is_ascii() && !value.contains(char::is_alphanumeric);
+    let word = value.trim_matches(':');
+    is_emoji || REACTIONS.has(word) || AGAINST.has(word)
 }
 
 impl Words {

@@ -46,12 +46,11 @@ fn a_column_that_sorts_no_rows_is_ignored() {
     for (column, values) in [
         ("score", "1 1"),
         ("id", "0 1"),
-        ("seen", "t f"),
-        ("isRead", "t f"),
         ("status", "active active"),
         ("hidden", "f f"),
         ("comment_id", " "),
         ("ip", "3221225985 1709280900 192.0.2.1"),
+        ("origin", "192.0.2.1  2001:db8::1/128"),
         ("like_id", &numbers),
         ("path", &paths),
     ] {
@@ -73,7 +72,7 @@ fn a_column_that_sorts_rows_needs_a_flag_whatever_its_name() {
     let (below_zero, zero) = (many(|n| n.to_string(), "-3"), many(|n| n.to_string(), "0"));
     let (with_gap, dates) =
         (many(|n| n.to_string(), ""), many(|n| format!("{}-03-01", 1990 + n / 3), ""));
-    for column in ["x", "Bewertung", "種類"] {
+    for column in ["x", "Bewertung", "種類", "updated_vote", "changed_to", "isRead", "ip"] {
         for values in ["1 -1 0", "-1 -1", "t f", "U D", "active deleted", "👍 🎉", " 6", "0 4.5"]
             .into_iter()
             .chain([&*below_zero, &zero, &with_gap, &dates])
@@ -88,6 +87,94 @@ fn a_column_that_sorts_rows_needs_a_flag_whatever_its_name() {
                 assert_eq!(found.len(), values.split(' ').count(), "{values}");
             }
         }
+    }
+}
+
+/// 300 likes of 20 posts by this many users, with one more column. `value` gets the numbers of the row, post and user.
+fn likes_with(users: usize, value: impl Fn(usize, usize, usize) -> String) -> String {
+    let rows = (0..300).map(|row| {
+        let (post, user) = (row % 20, row % users);
+        format!("p{post},u{user},{}\n", value(row, post, user))
+    });
+    format!("post,user,x\n{}", String::from_iter(rows))
+}
+
+/// A word in lower case that is different for each number.
+fn word(number: usize) -> String {
+    let letters = [number / 26 / 26, number / 26, number].map(|it| b'a' + (it % 26) as u8);
+    format!("q{}", str::from_utf8(&letters).unwrap())
+}
+
+#[test]
+fn many_codes_need_a_flag_as_few_do() {
+    let emoji = |number: usize| char::from_u32(0x1f600 + number as u32).unwrap().to_string();
+    let capitalized = |number: usize| match ["Like", "Dislike", "Love", "Sad"].get(number) {
+        Some(&known) => known.to_owned(),
+        None => word(number).replacen('q', "Q", 1),
+    };
+    for users in [31, 300] {
+        for count in [10, 11, 20, 33, 70] {
+            for code in [emoji, capitalized] {
+                refused(likes_with(users, |row, _, _| code(row % count)), "", "column x has");
+            }
+        }
+        for count in [10, 11, 13, 33, 47] {
+            for code in [word, |number| (number + 1).to_string(), |it| word(it).to_uppercase()] {
+                refused(likes_with(users, |row, _, _| code(row % count)), "", "column x has");
+            }
+        }
+    }
+}
+
+#[test]
+fn names_addresses_and_titles_need_no_flag() {
+    let columns: [fn(usize, usize, usize) -> String; 9] = [
+        |_, _, user| word(user),
+        |_, _, user| format!("{}@example.com", word(user)),
+        |_, _, user| if user == 7 { "🔥".to_owned() } else { format!("Ann {}", word(user)) },
+        |_, post, _| word(post),
+        |_, post, _| (post + 1).to_string(),
+        |_, post, _| if post == 7 { "Love".to_owned() } else { format!("On {}", word(post)) },
+        |row, _, _| word(row % 13).replacen('q', "Q", 1),
+        |row, _, _| {
+            ["DE", "NO", "US", "FR", "IT", "ES", "PL", "SE", "FI", "DK", "NL"][row % 11].into()
+        },
+        |row, _, _| format!("192.0.2.{}", row % 3),
+    ];
+    for (number, value) in columns.into_iter().enumerate() {
+        for users in [31, 300] {
+            let found = lines(likes_with(users, value).as_bytes(), "");
+            assert_eq!(found.map(|lines| lines.len()), Ok(300), "column {number}, {users} users");
+        }
+    }
+}
+
+#[test]
+fn the_name_of_a_key_excuses_only_the_values_of_a_key() {
+    for values in ["1 -1", "1 2 1 2 1 2", "like dislike"] {
+        refused(table("vote_id", values), "", "column vote_id has");
+    }
+}
+
+#[test]
+fn a_flag_settles_only_the_values_that_it_names() {
+    let scores = many(|n| n.to_string(), "0 -1");
+    for (values, flags, complete) in [
+        ("active spam removed", "--deleted x=spam", "--deleted x=spam,removed"),
+        ("spam removed ", "--deleted x=spam", "--deleted x=spam,removed"),
+        ("1 0 -1", "--deleted x=0", "--deleted x=0 --deleted x=-1"),
+        (&scores, "--deleted x=0", "--deleted x=0,-1"),
+        (" ja nein", "--deleted x", "--deleted x=ja,nein"),
+        ("heart angry ", "--kind x --deleted x=angry", "--kind x --deleted x=angry,"),
+    ] {
+        let file = table("x", values);
+        refused(&file, flags, "column x ");
+        assert!(lines(file.as_bytes(), &format!("{flags} --ignore x")).is_ok(), "{flags}");
+        assert_eq!(likes(&file, complete).len(), values.split(' ').count() - 2, "{flags}");
+    }
+    let file = "post,user,viewed_at,liked_at,x\np,1,2024-03-01,2024-03-02,\np,2,2024-03-01,,\n";
+    for flags in ["--at liked_at", "--deleted x=spam", "--ignore viewed_at"] {
+        assert_eq!(as_advised(file, flags, "column liked_at is empty"), ["p<1 2024-03-02"]);
     }
 }
 
@@ -150,11 +237,14 @@ fn the_last_row_counts_like_the_first() {
 fn flags_choose_rows_by_their_values() {
     let ratings = table("rating", "5 4.0 2 NULL");
     assert_eq!(likes(&ratings, "--liked rating=4,5"), ["p<1", "p<2"]);
-    assert_eq!(likes(&ratings, "--deleted rating=2 --deleted rating="), ["p<1", "p<2"]);
+    assert_eq!(
+        likes(&ratings, "--deleted rating=2 --deleted rating= --ignore rating"),
+        ["p<1", "p<2"]
+    );
     let found = likes(&ratings, "--kind rating --map 5=love,2=,=like");
     assert_eq!(found, ["p<1 love", "p<4 like", "line 3: --map has no kind for \"4\""]);
     let decimals = "post;user;rating\np;1;4,50\np;2;5.00\np;3;5.000\np;4;50\n";
-    assert_eq!(likes(decimals, "--deleted rating=4.5,5"), ["p<3", "p<4"]);
+    assert_eq!(likes(decimals, "--deleted rating=4.5,5 --ignore rating"), ["p<3", "p<4"]);
     let found = likes(table("liked", "t NULL maybe"), "");
     assert_eq!(found[..2], ["p<1", "line 3: it does not say whether the user likes the post"]);
 }
