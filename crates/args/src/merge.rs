@@ -27,8 +27,8 @@ pub struct MergeArgs {
     /// An address is a path that begins with a slash, or a whole URL. The file then has only these two columns.
     #[arg(long, value_name = "PREFIX", conflicts_with = "ids")]
     pub page: Option<String>,
-    /// With --page: ask this site, such as https://example.com, where each liked page has moved. This works with the
-    /// redirects of any server, and needs the permission `write`
+    /// With --page: ask this site, such as https://example.com, where each liked page has moved. This follows redirects,
+    /// meta refreshes and canonical links, and needs the permission `write`
     #[arg(long, value_name = "URL", requires = "page", conflicts_with_all = ["old", "new", "file"])]
     pub site: Option<String>,
     /// Check the ids, list how many likes each old id has, and write nothing

@@ -3,4 +3,5 @@
 pub mod size;
 pub mod pairs;
 pub mod address;
+pub mod page;
 pub mod redirects;

@@ -16,6 +16,7 @@ mod headers;
 mod ids;
 mod meaning;
 mod order;
+mod pages;
 mod pairs;
 mod redirects;
 mod values;

@@ -19,15 +19,16 @@ const MANUAL: &str = include_str!("../../../docs/building/recipes.md");
 /// The redirects of the site. `OTHER` stands for the address of another host.
 const RULES: &str = r#"
     rewrite ^/bread$ /recipes/bread/ permanent;
-    location = /slash/ { return 301 /recipes/soup/; }
-    location = /index/index.html { return 308 /recipes/soup/; }
-    location = /chain { return 301 /bread; }
-    location = /coffee { return 301 /recipes/café; }
-    location = /thé { return 301 /recipes/soup/; }
+    location = /slash/ { return 301 /recipes/slash/; }
+    location = /index/index.html { return 308 /recipes/index/; }
+    location = /old/bread { return 301 /bread; }
+    location = /coffee { return 301 /recipes/crème; }
+    location = /thé { return 301 /recipes/tea/; }
     location = /why? { return 301 /recipes/why%3F/; }
-    location = /anchor { return 301 "/recipes/soup/#salt,pepper"; }
+    location = /anchor { return 301 "/recipes/spices/#salt,pepper"; }
     rewrite ^/2019/(.*)$ /recipes/$1 permanent;
 
+    location = /retired { return 301 /recipes/soup/; }
     location = /sale { return 302 /recipes/soup/; }
     location = /home { return 301 /; }
     location = /circle { return 301 /circle; }
@@ -43,7 +44,7 @@ const RULES: &str = r#"
     location = /private/index.html { return 301 /recipes/soup/; }
     location /tags/ { return 301 /recipes/soup/; }
     location /limited/ { return 301 /recipes/soup/; }
-    location = /limited/no-such-page { return 429; }
+    location = /limited/no-such-page { return 503; }
     location = /away { return 301 http://OTHER/recipes/soup/; }
     location = /relative { absolute_redirect off; return 301 //OTHER/recipes/soup/; }
     location = /login { return 301 http://$http_host@OTHER/recipes/soup/; }
@@ -52,13 +53,13 @@ const RULES: &str = r#"
 /// The old and the new path of each page that a rule of its own moves.
 const MOVES: [(&str, &str); 8] = [
     ("bread", "recipes/bread"),
-    ("slash", "recipes/soup"),
-    ("index", "recipes/soup"),
-    ("chain", "recipes/bread"),
-    ("coffee", "recipes/café"),
-    ("thé", "recipes/soup"),
+    ("slash", "recipes/slash"),
+    ("index", "recipes/index"),
+    ("old/bread", "recipes/bread"),
+    ("coffee", "recipes/crème"),
+    ("thé", "recipes/tea"),
     ("why?", "recipes/why?"),
-    ("anchor", "recipes/soup"),
+    ("anchor", "recipes/spices"),
 ];
 
 /// The pages that the pattern moves from 2019/ to recipes/. Most names mean something to a shell or in a URL.
@@ -80,7 +81,8 @@ const NAMES: [&str; 14] = [
 ];
 
 /// The pages whose likes must stay, and which the command must name.
-const SKIPPED: [&str; 22] = [
+const SKIPPED: [&str; 23] = [
+    "retired",
     "gone",
     "sale",
     "home",
@@ -145,7 +147,7 @@ fn likes(node: &Node) -> BTreeSet<[String; 3]> {
 }
 
 fn write_pages(root: &Path) {
-    for name in NAMES.iter().chain(&["why?"]) {
+    for name in NAMES.iter().chain(&["why?", "slash", "index", "crème", "tea", "spices"]) {
         let folder = root.join("recipes").join(name);
         fs::create_dir_all(&folder).unwrap();
         fs::write(folder.join("index.html"), "").unwrap();

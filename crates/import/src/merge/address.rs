@@ -7,7 +7,7 @@
 //! an escape that is not UTF-8. And the crate `url` does not let `..` remove a segment such as `C:`.
 
 use percent_encoding::percent_decode_str;
-use url::Url;
+use url::{Position, Url};
 
 use crate::doubt::excerpt;
 
@@ -38,14 +38,34 @@ impl Address {
         }
         let base = Url::parse(OWN_SITE).expect("the constant is a URL");
         let url = base.join(text).map_err(|why| format!("{} is no URL: {why}", excerpt(text)))?;
+        let address = Self::of(&url);
+        Ok(Self { host: address.host.filter(|_| url.host() != base.host()), ..address })
+    }
+
+    /// The parts of a whole URL.
+    #[must_use]
+    pub fn of(url: &Url) -> Self {
         let path = decoded(url.path());
         let path = path.strip_suffix("/index.html").unwrap_or(&path).trim_matches('/');
-        Ok(Self {
-            host: url.host_str().filter(|_| url.host() != base.host()).map(str::to_owned),
+        Self {
+            host: url.host_str().map(str::to_owned),
             path: path.to_owned(),
             has_query: url.query().is_some_and(|query| !query.is_empty()),
             fragment: url.fragment().unwrap_or_default().to_owned(),
-        })
+        }
+    }
+
+    /// Like `pathOfLink` of the elements: in a link such as `/?p=12` or `/post.php?id=3`, the query is a part of the path.
+    /// `None` if the link is no URL.
+    pub(crate) fn of_link(href: &str, base: &Url) -> Option<Self> {
+        let url = base.join(href).ok()?;
+        let mut address = Self::of(&url);
+        let has_own_query = href.split('#').next().is_some_and(|start| start.contains('?'));
+        let needs_query = url.path() == "/" || url.path().ends_with(".php");
+        if address.has_query && has_own_query && needs_query {
+            address.path += &decoded(&url[Position::AfterPath..Position::AfterQuery]);
+        }
+        Some(address)
     }
 
     /// The id of the page, for the buttons that have this prefix as their attribute `page`.
@@ -66,10 +86,14 @@ impl Address {
 
     /// Whether the text after the path may select one of several pages, as in `/?p=7` and `/app#/bread`. An anchor such as
     /// `/about#now` does not. But on the home page, a route can look like an anchor.
-    #[must_use]
-    pub fn may_select_page(&self) -> bool {
+    pub(crate) fn may_select_page(&self) -> bool {
+        self.has_query || self.may_have_route()
+    }
+
+    /// The same for only the text after the `#`.
+    pub(crate) fn may_have_route(&self) -> bool {
         let may_be_route = self.path.is_empty() || self.fragment.contains(['/', '!', '?', '=']);
-        self.has_query || (may_be_route && !self.fragment.is_empty())
+        may_be_route && !self.fragment.is_empty()
     }
 }
 

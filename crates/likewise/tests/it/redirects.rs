@@ -6,6 +6,8 @@ use likewise_harness::process::free_address;
 
 use crate::remarks::remark;
 
+mod site;
+
 const LIST: &str =
     "/bread.html,/posts/bread/\n/bread.html/,/posts/bread\n/coffee,/caf%C3%A9#top\n/tea,/tea/\n";
 
