@@ -119,7 +119,9 @@ fn many_codes_need_a_flag_as_few_do() {
             }
         }
         for count in [10, 11, 13, 33, 47] {
-            for code in [word, |number| (number + 1).to_string(), |it| word(it).to_uppercase()] {
+            for code in
+                [word, |number: usize| (number + 1).to_string(), |it| word(it).to_uppercase()]
+            {
                 refused(likes_with(users, |row, _, _| code(row % count)), "", "column x has");
             }
         }

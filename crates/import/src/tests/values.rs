@@ -89,14 +89,14 @@ fn an_address_as_a_kind_needs_a_colon_in_front() {
 fn the_plan_counts_repeats_and_shows_few_values() {
     let (text, json) = plan(
         "post,user,kind,ip\np,7,v:a,web\np,7,v:a,web\np,7,v:b,web\np,7,v:a,web\np,8,like,ios\n",
-        "",
+        "--ignore ip",
     );
     assert!(text.contains("\n  ignored: ip has \"web\", \"ios\"\n"), "{text}");
     assert!(text.ends_with("repeat an earlier row: 1\n  rows that displace an earlier row: 2\n"));
     assert_eq!((&json["repeated"], &json["displaced"]), (&1.into(), &2.into()));
     assert_eq!(json["ignored_values"], serde_json::json!({ "ip": ["web", "ios"] }));
     let many = String::from_iter((1..12).map(|row| format!("p,{row},{row}\n")));
-    assert!(!plan(&format!("post,user,ip\n{many}"), "").0.contains("ignored: "));
+    assert!(!plan(&format!("post,user,ip\n{many}"), "--ignore ip").0.contains("ignored: "));
 }
 
 #[test]
@@ -127,8 +127,8 @@ fn a_second_time_that_is_mostly_empty_may_mark_removal() {
     for (none, time) in [("", "2024-03-02"), ("0", "1709371800"), ("NULL", "2 mars 2024")] {
         let found = as_advised(&table("retiré", none, time), "", "column retiré has");
         assert_eq!(found, ["p<1 2024-03-01"]);
-        for harmless in ["updated_at", "read_at", "notified_at"] {
-            assert_eq!(likes(table(harmless, none, time), "").len(), 2);
+        for name in ["updated_at", "read_at", "notified_at"] {
+            assert_eq!(as_chosen(&table(name, none, time), "", name, "--ignore").len(), 2);
         }
     }
     for never in ["1970-01-01 00:00:00", "1970-01-01 01:00:00", "1900-01-01", "01.01.1753"] {
