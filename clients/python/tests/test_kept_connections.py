@@ -15,7 +15,7 @@ from certificates import make_certificate
 from likewise import Likewise, Refused, Unavailable
 from likewise.connections import CONNECTIONS_KEPT
 from nodes import TIMEOUT, BothClients, Case, wait_for
-from scripted import COUNT, Handler, Scripted, answer, drip, hang, response
+from scripted import COUNT, Handler, Script, Scripted, answer, drip, hang, response
 from sockets import connections_to
 
 # Seconds that are enough for a healthy call on a busy machine, and that a test can afford to wait.
@@ -68,7 +68,47 @@ class WithServers(Case):
         return likes
 
 
+def leave_dead_connections(likes: Likewise, server: Scripted, dead: Script) -> None:
+    """Leaves the client with several idle connections. From then on, `dead` gets each request on one of them."""
+    calls = 8
+    all_arrived = threading.Barrier(calls, timeout=TIMEOUT)
+    first: set[socket.socket] = set()
+
+    def script(request: Handler) -> None:
+        if request.connection in first:
+            dead(request)
+            return
+        if len(first) < calls:
+            first.add(request.connection)
+            all_arrived.wait()
+        answer(request)
+
+    server.scripts.extend([script] * 3 * calls)
+    with ThreadPoolExecutor(calls) as threads:
+        # With an option, each count has its own request.
+        list(threads.map(lambda post: likes.count(post, kind="star"), range(calls)))
+    server.requests.clear()
+
+
 class KeptConnections(WithServers, BothClients):
+    def test_after_the_end_or_the_silence_of_an_idle_connection_the_retry_takes_a_new_one(self) -> None:
+        def end(request: Handler) -> None:
+            request.close_connection = True
+
+        for dead in end, hang:
+            for server in self.servers():
+                with self.subTest(server.url, dead=dead.__name__):
+                    likes = self.client(server.url, tls=self.tls, timeout=3 * DEADLINE)
+                    leave_dead_connections(likes, server, dead)
+                    self.assertEqual((likes.count("p")["likes"], len(server.requests)), (1, 2))
+
+    def test_after_an_idle_connection_has_missed_the_deadline_the_next_call_takes_a_new_one(self) -> None:
+        server = self.server()
+        likes = self.client(server.url, deadline=3 * DEADLINE)
+        leave_dead_connections(likes, server, hang)
+        self.assertRaisesRegex(Unavailable, "missed the deadline", likes.count, "p")
+        self.assertEqual((likes.count("p")["likes"], len(server.requests)), (1, 2))
+
     def test_calls_in_a_row_share_a_connection_also_after_a_refusal(self) -> None:
         for deadline in None, TIMEOUT:
             for server in self.servers():

@@ -36,6 +36,7 @@ class Exchange:
         self._headers = headers
         self._connections = connections
         self._connection = connections.take()
+        self._is_reused = self._connection is not None
         self._was_interrupted = False
         self._outcome: Response | Exception | None = None
         self._in_thread: Future[Response | Exception] | None = None
@@ -70,7 +71,7 @@ class Exchange:
                 arguments = (self._work_for, self._in_thread, seconds)
                 threading.Thread(target=copy_context().run, args=arguments, name="likewise call", daemon=True).start()
             else:
-                self._disconnect()
+                self._give_up()
         return self._in_thread
 
     def _work_for(self, future: Future[Response | Exception], seconds: float) -> None:
@@ -80,7 +81,7 @@ class Exchange:
             future.set_exception(error)
             return
         if outcome is None:
-            self._disconnect()
+            self._give_up()
         else:
             future.set_result(outcome)
 
@@ -97,7 +98,7 @@ class Exchange:
             self._was_interrupted = True
             return None
         except BaseException as error:
-            self._disconnect()
+            self._give_up()
             if isinstance(error, NETWORK_FAILURES):
                 return error
             raise
@@ -138,6 +139,15 @@ class Exchange:
             connection.wire.end_response()
             self._connections.keep(connection)
         return Response(response.status, headers, data)
+
+    def _give_up(self) -> None:
+        """Idle connections can all die without a sign, as when a node's address moves to another machine.
+
+        So after one of them has brought no response, the next request must open a new connection.
+        """
+        self._disconnect()
+        if self._is_reused:
+            self._connections.close()
 
     def _disconnect(self) -> None:
         if self._connection:

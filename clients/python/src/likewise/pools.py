@@ -6,8 +6,9 @@ import sys
 import time
 import weakref
 from collections import defaultdict
-from collections.abc import AsyncGenerator, Awaitable
+from collections.abc import AsyncGenerator, Awaitable, Hashable
 from contextlib import suppress
+from functools import partial
 from typing import Any
 
 from aiohttp import (
@@ -22,6 +23,7 @@ from aiohttp import (
     TCPConnector,
     ThreadedResolver,
 )
+from aiohttp.client_proto import ResponseHandler
 from aiohttp.connector import Connection
 
 from .attempts import Unconnected
@@ -76,6 +78,28 @@ async def _send_once(request: ClientRequest, send: ClientHandlerType) -> ClientR
 
 
 class _Connector(TCPConnector):
+    def __init__(self, **options: Any) -> None:
+        super().__init__(**options)
+        # For each node, the connections that no request uses. aiohttp may have closed some of them.
+        self._idle: defaultdict[Hashable, weakref.WeakSet[ResponseHandler]] = defaultdict(weakref.WeakSet)
+        # The requests that have taken an idle connection.
+        self._reusing: weakref.WeakSet[ClientRequest] = weakref.WeakSet()
+
+    async def close_idle_after_failure(self, request: ClientRequest, send: ClientHandlerType) -> ClientResponse:
+        """Idle connections can all die without a sign, as when a node's address moves to another machine.
+
+        So after one of them has brought no response, this middleware makes the next request open a new connection.
+        """
+        try:
+            return await send(request)
+        # A timeout or a deadline arrives here as a cancellation.
+        except BaseException:
+            if request in self._reusing:
+                for protocol in self._idle[request.connection_key]:
+                    if protocol.transport and protocol.is_connected():
+                        protocol.transport.abort()
+            raise
+
     async def connect(self, req: ClientRequest, *arguments: Any, **options: Any) -> Connection:
         """Returns a connection whose socket closes at once if aiohttp does not keep the connection after the request.
 
@@ -83,6 +107,7 @@ class _Connector(TCPConnector):
         Without TLS, asyncio would wait only for the rest of a body to be sent.
         """
         connection = await super().connect(req, *arguments, **options)
+        self._note_use(req, connection)
         if not req.is_ssl() and not req.body:
             return connection
         transport = connection.transport
@@ -99,6 +124,15 @@ class _Connector(TCPConnector):
 
         connection.add_callback(check_after_release)
         return connection
+
+    def _note_use(self, request: ClientRequest, connection: Connection) -> None:
+        protocol = connection.protocol
+        assert protocol is not None, "a new `Connection` has been released"
+        idle = self._idle[request.connection_key]
+        if protocol in idle:
+            idle.remove(protocol)
+            self._reusing.add(request)
+        connection.add_callback(partial(idle.add, protocol))
 
     def __del__(self, _warnings: object = None) -> None:
         """Does nothing, because a client need not be closed.
@@ -124,7 +158,7 @@ class Pool:
             connector_owner=False,
             cookie_jar=DummyCookieJar(),
             trust_env=False,
-            middlewares=[_send_once],
+            middlewares=[_send_once, self.connector.close_idle_after_failure],
             # A proxy that compresses a stream holds its events back.
             headers={"Accept-Encoding": "identity"},
             skip_auto_headers=["Accept", "Content-Type"],
