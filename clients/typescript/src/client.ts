@@ -12,7 +12,7 @@ import { streamEvents } from "./embedded/events.js";
 import { endOfRound, groupOf } from "./embedded/kind.js";
 import { dotIdIn, segment } from "./embedded/urls.js";
 import { readExport } from "./export.js";
-import { fetchTransport } from "./fetch-transport.js";
+import { fetchTransport, globalFetchTransport } from "./fetch-transport.js";
 import { idText } from "./ids.js";
 import { JoinedCounts } from "./joined-counts.js";
 import type * as options from "./options.js";
@@ -23,12 +23,12 @@ type Query = options.Abortable & { kind?: string; consistency?: api.Consistency 
 
 /** A client of a Likewise cluster. Every request is retried, at the next URL if there are several. */
 export class Likewise {
-  /** For a client without the option `fetch`. The global `fetch` is looked up late, because frameworks replace that function. */
-  protected static readonly transport: Transport = fetchTransport((url, outgoing) => fetch(url, outgoing));
+  /** For a client without the option `fetch`. */
+  protected static readonly transport: Transport = globalFetchTransport;
 
   readonly #connection: Connection;
   readonly #rebalancer: Rebalancer;
-  /** Null with a token function, which may give each caller another token. */
+  /** Null with a token function or the option `fetch`, which may give each caller another token or another node. */
   readonly #joinedCounts: JoinedCounts | null;
   readonly #clicks = new Clicks();
   readonly #deadline: number | undefined;
@@ -49,7 +49,8 @@ export class Likewise {
     const transport = settings.fetch ? fetchTransport(settings.fetch) : new.target.transport;
     this.#connection = new Connection(settings.keepOrder ? bases : shuffled(bases), { token, timeout, attempts, transport });
     this.#rebalancer = new Rebalancer(this.#connection);
-    this.#joinedCounts = typeof token === "function" ? null : new JoinedCounts(this.#connection, () => this.#beginCall());
+    const mayDependOnCaller = typeof token === "function" || Boolean(settings.fetch);
+    this.#joinedCounts = mayDependOnCaller ? null : new JoinedCounts(this.#connection, () => this.#beginCall());
     this.#deadline = settings.deadline;
     this.#nodesAtOnce = settings.timeout === undefined ? Math.min(bases.length, this.#connection.attempts) : 1;
   }

@@ -21,3 +21,6 @@ export function fetchTransport(fetch: NonNullable<ClientOptions["fetch"]>): Tran
     newController: () => new AbortController(),
   };
 }
+
+/** The global `fetch` is looked up late, because frameworks replace that function. */
+export const globalFetchTransport = fetchTransport((url, outgoing) => fetch(url, outgoing));

@@ -46,8 +46,15 @@ export class HttpResponse implements Pick<Response, "status" | "ok" | "redirecte
   async json() {
     // A short answer arrives together with its headers.
     const isThere = this.#content === this.#message && this.#message.complete && !this.#message.destroyed;
-    return JSON.parse(isThere ? String(this.#message.read() ?? "") : await this.text());
+    return JSON.parse(isThere ? bufferedText(this.#message) : await this.text());
   }
+}
+
+/** Reads a message that has arrived completely. In early releases of Node.js 26, one call of `read` returns only one chunk. */
+function bufferedText(message: IncomingMessage): string {
+  const chunks: Buffer[] = [];
+  for (let chunk = message.read(); chunk !== null; chunk = message.read()) chunks.push(chunk);
+  return Buffer.concat(chunks).toString();
 }
 
 class HttpHeaders implements Pick<Headers, "get" | "has"> {

@@ -33,3 +33,11 @@ class LightController {
 export function newLightController(): AbortController {
   return new LightController() as unknown as AbortController;
 }
+
+/** A signal for `fetch` that aborts together with a light signal. */
+export function realSignalOf(signal: AbortSignal): AbortSignal {
+  if (signal.aborted) return AbortSignal.abort(signal.reason);
+  const controller = new AbortController();
+  signal.addEventListener("abort", () => controller.abort(signal.reason));
+  return controller.signal;
+}

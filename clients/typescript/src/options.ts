@@ -7,7 +7,7 @@ export interface ClientOptions {
   token?: Token;
   /**
    * Sends the requests, as in `{ fetch }`. By default, Node.js uses `node:http`, which takes far less CPU time.
-   * Other runtimes, and server components of React, use the global `fetch`.
+   * Other runtimes, and server components of React, use the global `fetch`. With this option, counts never share a request.
    */
   fetch?: (url: URL, options: RequestInit) => Promise<Response>;
   /** Milliseconds for one attempt; 10,000 by default. */

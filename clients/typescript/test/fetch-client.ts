@@ -1,10 +1,13 @@
 // The client for tests that replace the global `fetch`, which the client does not use in Node.js by default.
 // This client keeps the order of its URLs, so that a test knows which node gets the first request.
 
-import { type ClientOptions, Likewise } from "likewise";
+import type * as likewise from "likewise";
 
-export class FetchClient extends Likewise {
-  constructor(urls: ConstructorParameters<typeof Likewise>[0], options: ClientOptions = {}) {
-    super(urls, { keepOrder: true, ...options, fetch: (url, request) => fetch(url, request) });
+/** The entry point that other runtimes get. The option `fetch` is no substitute, because it keeps each count alone. */
+const portable: typeof likewise = await import(new URL("index.js", import.meta.resolve("likewise")).href);
+
+export class FetchClient extends portable.Likewise {
+  constructor(urls: ConstructorParameters<typeof likewise.Likewise>[0], options: likewise.ClientOptions = {}) {
+    super(urls, { keepOrder: true, ...options });
   }
 }

@@ -67,6 +67,15 @@ test("a token function or an option keeps a count alone", async (t) => {
   deepEqual(proxy.requests.map((request) => request.split(" ")[0]), Array(8).fill("GET"));
 });
 
+test("the option `fetch` keeps a count alone, because it may choose another node for each caller", async (t) => {
+  const { proxy } = await start(t);
+  const urls = [proxy.url, (await startNode(t, "--in-memory")).url];
+  const site = new AsyncLocalStorage<string>();
+  const likes = new Likewise(proxy.url, { fetch: (url, request) => fetch(url.href.replace(proxy.url, `${site.getStore()}`), request) });
+  const counts = await Promise.all(urls.map((url) => site.run(url, () => likes.count("b"))));
+  deepEqual(counts.map((count) => count.likes), [2, 0]);
+});
+
 test("an abort ends only its own count", async (t) => {
   const { proxy, likes } = await start(t);
   const stop = new AbortController();
@@ -158,10 +167,11 @@ test("a query that needs more than half of the deadline is still heard", async (
   equal(world.now, 800);
 });
 
-test("the exception of a framework reaches only the caller that it is meant for", async () => {
+test("the exception of a framework reaches only the caller that it is meant for", async (t) => {
   const page = new AsyncLocalStorage<string>();
   const dynamic = Object.assign(new Error("Dynamic server usage"), { digest: "DYNAMIC_SERVER_USAGE" });
-  const likes = new Likewise(URLS[0], { fetch: () => (page.getStore() === "static" ? Promise.reject(dynamic) : json({ likes: 1 })) });
+  t.mock.method(globalThis, "fetch", () => (page.getStore() === "static" ? Promise.reject(dynamic) : json({ likes: 1 })));
+  const likes = new FetchClient(URLS[0]);
   const [ofStatic, ofDynamic] = ["static", "dynamic"].map((name) => page.run(name, () => likes.count("p")));
   await rejects(ofStatic, (error) => error === dynamic);
   equal((await ofDynamic).likes, 1);

@@ -5,7 +5,8 @@ import { promisify } from "node:util";
 
 interface Settings {
   flags?: string[];
-  env?: Record<string, string>;
+  /** A variable with the value `undefined` is removed. */
+  env?: Record<string, string | undefined>;
 }
 
 /** Writes, reads and streams at the URL in the program's argument, and prints the results. */

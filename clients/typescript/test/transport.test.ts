@@ -3,10 +3,10 @@
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import type { IncomingHttpHeaders, RequestListener } from "node:http";
+import type { IncomingHttpHeaders, RequestListener, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { join } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { createGzip, gzipSync } from "node:zlib";
 
 import { Likewise } from "likewise";
@@ -64,6 +64,44 @@ test("calls reuse their connections, and replace those that the server has close
   ok(sockets.size <= 2, `${sockets.size} connections`);
   for (const socket of sockets) socket.destroy();
   equal((await likes.count("p")).likes, 1);
+});
+
+/** Starts a server, and leaves idle connections to it. From then on, `dead` gets each request on one of those connections. */
+async function serveWithDeadConnections(t: TestContext, dead: RequestListener): Promise<string> {
+  const connections = 8;
+  const first = new Map<Socket, ServerResponse>();
+  const url = await serve(t, (request, response) => {
+    if (first.has(request.socket)) return dead(request, response);
+    if (first.size === connections) return response.end(COUNT);
+    first.set(request.socket, response);
+    if (first.size === connections) first.forEach((waiting) => waiting.end(COUNT));
+  });
+  const likes = new Likewise(url, { attempts: 1, timeout: 600_000 });
+  await Promise.all(Array.from({ length: connections }, () => likes.count("p", { kind: "like" })));
+  // A connection becomes idle a moment after its call has ended.
+  await new Promise(setImmediate);
+  return url;
+}
+
+test("after a reset of an idle connection, the retry takes a new connection", { timeout: 60_000 }, async (t) => {
+  const url = await serveWithDeadConnections(t, ({ socket }) => socket.resetAndDestroy());
+  equal((await new Likewise(url, { attempts: 2, timeout: 600_000 }).count("p")).likes, 1);
+});
+
+test("after the silence of an idle connection, the retry takes a new connection", { timeout: 60_000 }, async (t) => {
+  let silentRequests = 0;
+  const url = await serveWithDeadConnections(t, () => silentRequests++);
+  equal((await new Likewise(url, { timeout: 500 }).count("p")).likes, 1);
+  equal(silentRequests, 1);
+});
+
+test("an answer in several chunks is read to its end, also if the chunks arrive together", async (t) => {
+  const answer = { post: "ü🎉", likes: 1 };
+  // Each byte is a chunk, so the chunks also split characters.
+  const chunks = Array.from(Buffer.from(JSON.stringify(answer)), (byte) => `1\r\n${String.fromCharCode(byte)}\r\n`);
+  const response = `HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n${chunks.join("")}0\r\n\r\n`;
+  const url = await serve(t, ({ socket }) => socket.end(response, "latin1"));
+  deepEqual(await new Likewise(url, { attempts: 1 }).count("p"), answer);
 });
 
 test("an abort, a timeout and the end of a loop each close the connection", { timeout: 60_000 }, async (t) => {
