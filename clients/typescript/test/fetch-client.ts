@@ -4,7 +4,7 @@
 import type * as likewise from "likewise";
 
 /** The entry point that other runtimes get. The option `fetch` is no substitute, because it keeps each count alone. */
-const portable: typeof likewise = await import(new URL("index.js", import.meta.resolve("likewise")).href);
+const portable: typeof likewise = await import(import.meta.resolve("likewise").replace(/node\.js$/, "index.js"));
 
 export class FetchClient extends portable.Likewise {
   constructor(urls: ConstructorParameters<typeof likewise.Likewise>[0], options: likewise.ClientOptions = {}) {
