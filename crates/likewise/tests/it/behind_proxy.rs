@@ -39,7 +39,7 @@ fn large_table() -> String {
 }
 
 fn in_memory() -> Node {
-    Node::start("unused".as_ref(), &["--in-memory"])
+    Node::start("unused".as_ref(), &["--in-memory", "--open"])
 }
 
 #[test]

@@ -122,6 +122,24 @@ fn only_clients_on_this_machine_reach_a_node_without_access_control() {
 }
 
 #[test]
+fn a_bare_nginx_publishes_only_the_probes_whatever_headers_it_passes_on() {
+    let nodes = [&[][..], &["--tokens", &reader()], &["--open"]].map(in_memory);
+    for lines in ["host: 127.0.0.1:8080", "host: 127.0.0.1:8080\r\nx-forwarded-for: 127.0.0.1"] {
+        for (path, expected) in
+            [("/v1/total", [403, 401, 200]), ("/metrics", [403, 401, 200]), ("/readyz", [200; 3])]
+        {
+            let statuses = nodes.each_ref().map(|node| {
+                let address = node.url.trim_start_matches("http://");
+                let mut client = Client::connect(address.parse().unwrap());
+                client.send(format!("GET {path} HTTP/1.0\r\n{lines}\r\n\r\n").as_bytes());
+                client.answer("GET").status
+            });
+            assert_eq!(statuses, expected, "{path}: {lines}");
+        }
+    }
+}
+
+#[test]
 fn a_stranger_gets_no_route_but_the_probes_and_is_told_both_remedies() {
     let node = Node::in_memory();
     for endpoint in endpoints() {

@@ -1,13 +1,14 @@
 //! Tells a client on this machine from a *stranger*, and says what a stranger gets.
 //!
 //! A loopback address alone does not keep strangers out. A proxy on this machine passes their requests on, and the owner of a
-//! web page can point the page's host name at 127.0.0.1. So the headers count too. A proxy that adds no header, and that sends
-//! the node's own address as `Host`, looks like a client on this machine.
+//! web page can point the page's host name at 127.0.0.1. So the headers count too, and so does HTTP/1.0, which nginx before
+//! 1.29.7 speaks by default. A proxy that speaks a later version, adds no header, and sends the node's own address as `Host`,
+//! looks like a client on this machine.
 
 use std::net::{IpAddr, Ipv4Addr};
 
-use axum::http::HeaderValue;
 use axum::http::request::Parts;
+use axum::http::{HeaderValue, Version};
 use url::Host;
 
 use crate::http::middleware::client_address::address;
@@ -34,6 +35,8 @@ pub(crate) enum Sign {
     Host(String),
     #[error("a proxy has forwarded the request, with the header {0}: {1:?}")]
     Forwarded(String, String),
+    #[error("the request uses HTTP/1.0, as those do that nginx has forwarded")]
+    OldVersion,
 }
 
 /// The first sign that a request from `peer` does not come from this machine.
@@ -63,7 +66,8 @@ pub(crate) fn sign(peer: IpAddr, request: &Parts) -> Option<Sign> {
             return Some(Sign::Forwarded(name.to_string(), shown(value)));
         }
     }
-    None
+    // No header can outweigh this sign, because such a proxy passes on the `X-Forwarded-For` of its client.
+    (request.version == Version::HTTP_10).then_some(Sign::OldVersion)
 }
 
 /// Whether a host, with or without a port, means this machine whatever a name server says.
