@@ -82,31 +82,36 @@ impl Secrets {
     }
 
     fn parse(file: &Path, bytes: &[u8]) -> Result<Self, AccessFileError> {
+        let (secrets, error) = Self::of_valid_lines(file, bytes)?;
+        error.map_or(Ok(secrets), Err)
+    }
+
+    /// The secrets of the valid lines, and the error for all other lines. Fails if no line is valid.
+    pub(crate) fn of_valid_lines(
+        file: &Path,
+        bytes: &[u8],
+    ) -> Result<(Self, Option<AccessFileError>), AccessFileError> {
         let kind = FileKind::AnonymousSecret;
         let remedy = "create the file with `likewise keygen`";
-        let Ok(text) = std::str::from_utf8(bytes) else {
-            return Err(kind.wrong(file, format!("is not UTF-8 text; {remedy}")));
-        };
         let mut keys = Vec::new();
-        for (number, line) in (1..).zip(text.lines().map(str::trim)) {
-            if line.is_empty() || line.starts_with('#') {
-                continue;
-            }
-            let wrong = |problem| kind.wrong_at(file, format!("line {number}"), problem);
+        let error = kind.take_lines(file, bytes, |_, line| {
             if line.len() < SECRET_BYTES_MIN {
-                return Err(wrong(format!("is shorter than {SECRET_BYTES_MIN} bytes; {remedy}")));
+                return Err(format!("is shorter than {SECRET_BYTES_MIN} bytes; {remedy}"));
             }
             if keys.len() == SECRETS_MAX {
-                return Err(wrong(format!(
+                return Err(format!(
                     "exceeds the limit of {SECRETS_MAX} secrets; remove the oldest"
-                )));
+                ));
             }
             keys.push(hmac::Key::new(hmac::HMAC_SHA256, line.as_bytes()));
-        }
+            Ok(())
+        });
         if keys.is_empty() {
-            return Err(kind.wrong(file, format!("has no secret; {remedy}")));
+            return Err(
+                error.unwrap_or_else(|| kind.wrong(file, format!("has no secret; {remedy}")))
+            );
         }
-        Ok(Self(keys))
+        Ok((Self(keys), error))
     }
 
     /// These secrets, and also the `earlier` ones, which only verify.

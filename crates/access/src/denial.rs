@@ -36,6 +36,11 @@ pub enum Denial {
         "this node is still fetching the keys of the JWT issuer; retry with the same JWT in a few seconds"
     )]
     KeysUnavailable,
+    /// The file that may have the token or its key is missing. The token may be valid.
+    #[error(
+        "this node has lost its file with tokens or keys; retry with the same token at another node, or after the operator has put the file back"
+    )]
+    FileMissing,
     /// The signature of the JWT is invalid.
     #[error("invalid JWT signature; send the JWT complete and unchanged")]
     Signature,
@@ -147,6 +152,11 @@ impl Denial {
         matches!(self.reason(), "right" | "user" | "private" | "post")
     }
 
+    /// Whether the node can't tell at present if the token is valid. The client must keep its token, and retry.
+    pub const fn is_temporary(&self) -> bool {
+        matches!(self, Self::KeysUnavailable | Self::FileMissing)
+    }
+
     /// The `reason` label of the metric.
     pub const fn reason(&self) -> &'static str {
         match self {
@@ -155,7 +165,7 @@ impl Denial {
             Self::Unknown => "unknown",
             Self::JwtMalformed => "jwt",
             Self::Key => "key",
-            Self::KeysUnavailable => "keys-unavailable",
+            Self::KeysUnavailable | Self::FileMissing => "keys-unavailable",
             Self::Signature | Self::AnonymousSignature => "signature",
             Self::Expired => "expired",
             Self::NotYetValid => "not-yet-valid",

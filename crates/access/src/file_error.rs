@@ -4,6 +4,9 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+/// The invalid lines that one error describes. Further ones are only counted.
+const LINES_SHOWN_MAX: usize = 5;
+
 /// An invalid file of access control.
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
@@ -32,7 +35,7 @@ enum Problem {
     /// It can't be read.
     #[error("can't read the {name} {1}: {2}; {remedy}", name = .0.name(), remedy = .0.remedy())]
     Read(FileKind, PathBuf, #[source] io::Error),
-    /// A line or a key is invalid: which one, and what to do.
+    /// A line or a key is invalid: which one, and what to do. Further invalid lines follow.
     #[error("{name} {1}: {2} {3}", name = .0.name())]
     Part(FileKind, PathBuf, String, String),
     /// The file as a whole is invalid: why, and what to do.
@@ -89,6 +92,38 @@ impl FileKind {
         problem: impl Into<String>,
     ) -> AccessFileError {
         AccessFileError(Problem::Part(self, file.to_owned(), part.into(), problem.into()))
+    }
+
+    /// Passes each line that is neither empty nor a comment to `take`, with its number. Returns the error for all lines that
+    /// are no text, or that `take` has refused.
+    pub(crate) fn take_lines(
+        self,
+        file: &Path,
+        bytes: &[u8],
+        mut take: impl FnMut(usize, &str) -> Result<(), String>,
+    ) -> Option<AccessFileError> {
+        let mut invalid = Vec::new();
+        for (number, line) in (1..).zip(bytes.split(|&byte| byte == b'\n')) {
+            let taken = match std::str::from_utf8(line).map(str::trim) {
+                Ok(line) if line.is_empty() || line.starts_with('#') => Ok(()),
+                Ok(line) => take(number, line),
+                Err(_) => {
+                    Err("is not UTF-8 text; check the path, or save the file as UTF-8".into())
+                }
+            };
+            if let Err(problem) = taken {
+                invalid.push((number, problem));
+            }
+        }
+        let ((first, problem), others) = invalid.split_first()?;
+        let mut problems = vec![problem.clone()];
+        for (number, problem) in others.iter().take(LINES_SHOWN_MAX - 1) {
+            problems.push(format!("line {number} {problem}"));
+        }
+        if invalid.len() > LINES_SHOWN_MAX {
+            problems.push(format!("in all, {} lines are invalid", invalid.len()));
+        }
+        Some(self.wrong_at(file, format!("line {first}"), problems.join("; ")))
     }
 
     /// The error for the whole file.

@@ -54,6 +54,7 @@ pub struct Keys {
 }
 
 /// A key.
+#[derive(Clone)]
 pub(crate) struct Key {
     /// The key id, if any.
     id: Option<String>,
@@ -61,6 +62,8 @@ pub(crate) struct Key {
     pub(crate) algorithm: Algorithm,
     /// The key material.
     pub(crate) verifying: DecodingKey,
+    /// The field of the JWK that tells this key from all others: `k`, `n` or `x`.
+    text: String,
 }
 
 /// A JWK Set. Its keys are decoded one by one, because one that is not valid must not affect the others.
@@ -144,6 +147,13 @@ impl Keys {
         Ok(found)
     }
 
+    /// Those of the keys whose text is still in a file that is no valid JWK Set, and is not commented out there.
+    pub(crate) fn still_in(&self, bytes: &[u8]) -> Self {
+        let text = without_comments(&String::from_utf8_lossy(bytes));
+        let keys = self.keys.iter().filter(|key| text.contains(&key.text));
+        Self { keys: keys.cloned().collect(), ..Self::default() }
+    }
+
     /// Warns of each key that was skipped.
     pub(crate) fn log_skipped(&self) {
         for problem in &self.skipped {
@@ -176,15 +186,17 @@ impl Key {
         let jwk: Jwk = serde_json::from_value(jwk)
             .map_err(|_| "is not a valid JWK; copy the key again".to_owned())?;
         // `names` has the values that the optional field `alg` of such a key may have.
-        let (algorithm, names) = match &jwk.algorithm {
-            AlgorithmParameters::OctetKey(_) => (Algorithm::HS256, &[KeyAlgorithm::HS256][..]),
-            AlgorithmParameters::RSA(_) => (Algorithm::RS256, &[KeyAlgorithm::RS256][..]),
+        let (algorithm, names, text): (_, &[_], _) = match &jwk.algorithm {
+            AlgorithmParameters::OctetKey(key) => {
+                (Algorithm::HS256, &[KeyAlgorithm::HS256], &key.value)
+            }
+            AlgorithmParameters::RSA(key) => (Algorithm::RS256, &[KeyAlgorithm::RS256], &key.n),
             AlgorithmParameters::EllipticCurve(key) if key.curve == EllipticCurve::P256 => {
-                (Algorithm::ES256, &[KeyAlgorithm::ES256][..])
+                (Algorithm::ES256, &[KeyAlgorithm::ES256], &key.x)
             }
             // `Ed25519` (RFC 9864) is unknown to the decoder, and no other algorithm has this curve.
             AlgorithmParameters::OctetKeyPair(key) if key.curve == EllipticCurve::Ed25519 => {
-                (Algorithm::EdDSA, &[KeyAlgorithm::EdDSA, KeyAlgorithm::UNKNOWN_ALGORITHM][..])
+                (Algorithm::EdDSA, &[KeyAlgorithm::EdDSA, KeyAlgorithm::UNKNOWN_ALGORITHM], &key.x)
             }
             AlgorithmParameters::Other(other) => return Err(incomplete(other.fields.get("kty"))),
             _ => return Err(unsupported()),
@@ -197,8 +209,18 @@ impl Key {
             "is not valid base64url; copy the key again, without spaces and =".to_owned()
         })?;
         let verifying = check_strength(verifying)?;
-        Ok(Self { id: jwk.common.key_id, algorithm, verifying })
+        Ok(Self { id: jwk.common.key_id, algorithm, verifying, text: text.clone() })
     }
+}
+
+/// JSON has no comments, but people who disable a key often use those of other languages: lines that begin with `#` or `//`,
+/// and all between `/*` and `*/`.
+fn without_comments(text: &str) -> String {
+    let is_comment = |line: &str| line.starts_with('#') || line.starts_with("//");
+    let lines = Vec::from_iter(text.lines().filter(|line| !is_comment(line.trim_start())));
+    let text = lines.join("\n");
+    let before_comment = |part| str::split(part, "/*").next().unwrap_or_default();
+    text.split("*/").map(before_comment).collect()
 }
 
 fn unsupported() -> String {

@@ -10,7 +10,7 @@
 //!
 //! In reading order: [`permission`] (permissions), [`tokens`], [`jwt`] with [`jwks`], [`authorities`], [`jwks_url`], [`provider`],
 //! [`signature`] and [`verified`], [`anonymous`], [`visitors`] (what they see) with [`kinds`], [`denial`] and [`file_error`] (the errors),
-//! [`reload`] (changed files) with [`text`]. On an [open](AccessSettings::is_open) node, all routes are public and tokens are not checked.
+//! [`reload`] (changed files) with [`secret_files`] and [`text`]. On an [open](AccessSettings::is_open) node, all routes are public and tokens are not checked.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -18,7 +18,6 @@ use std::sync::Arc;
 use crate::anonymous::Secrets;
 use crate::denial::Denial;
 use crate::file_error::{AccessFileError, FileKind};
-use crate::jwks::Keys;
 use crate::jwks_url::JwksUrl;
 use crate::jwt::{ClaimRules, Verifier};
 use crate::permission::Caller;
@@ -42,6 +41,7 @@ pub mod kinds;
 pub mod denial;
 pub mod file_error;
 pub mod reload;
+mod secret_files;
 pub mod text;
 
 /// The files and settings of access control.
@@ -111,30 +111,11 @@ impl Access {
         let visitors = settings.visitors.clone();
         let mut access = Self { is_on: !settings.is_open(), visitors, ..Self::default() };
         access.tokens = settings.tokens.clone().map(Tokens::logged_if_empty).map(Reloaded::new);
-        if let Some(file) = settings.tokens_file.clone() {
-            let files = vec![file.clone()];
-            let load = move || {
-                Tokens::parse(&file, &read(FileKind::Tokens, &file)?).map(Tokens::logged_if_empty)
-            };
-            access.tokens = Some(reloader.add("the tokens", files, load)?);
+        if let Some(file) = &settings.tokens_file {
+            access.tokens = Some(secret_files::tokens(file, reloader)?);
         }
-        if let Some(file) = settings.jwks_file.clone() {
-            let files = vec![file.clone()];
-            let rules = settings.claims.clone();
-            let load = move || {
-                let keys = Keys::parse(&file, &read(FileKind::Jwks, &file)?)?;
-                keys.log_skipped();
-                Ok(Verifier::with_rules(keys, &rules))
-            };
-            // A valid set without a usable key withdraws all keys. The node still serves clients with other tokens.
-            let recover = |error: &AccessFileError| {
-                if !error.lacks_usable_key() {
-                    return None;
-                }
-                tracing::error!(%error, "no JWT is accepted until the file has a usable key");
-                Some(Verifier::new(Keys::default(), None, None))
-            };
-            access.jwts = Some(reloader.add_or("the keys of JWTs", files, load, recover)?);
+        if let Some(file) = &settings.jwks_file {
+            access.jwts = Some(secret_files::jwt_keys(file, settings.claims.clone(), reloader)?);
         }
         if let Some(url) = settings.jwks_url.clone() {
             let ca_file = settings.jwks_ca_file.clone();
@@ -146,11 +127,8 @@ impl Access {
             access.jwts = Some(provider.verifier.clone());
             access.provider = Some(provider);
         }
-        if let Some(file) = settings.anonymous_secret_file.clone() {
-            let files = vec![file.clone()];
-            let load = move || Secrets::read(&file);
-            access.anonymous =
-                Some(reloader.add("the secrets of anonymous visitors", files, load)?);
+        if let Some(file) = &settings.anonymous_secret_file {
+            access.anonymous = Some(secret_files::anonymous_secrets(file, reloader)?);
         }
         Ok(access)
     }
@@ -160,10 +138,10 @@ impl Access {
         self.anonymous = Some(Reloaded::new(secrets));
     }
 
-    /// The secrets of anonymous tokens. `None` if the node has no anonymous visitors.
+    /// The secrets of anonymous tokens, unless their file is missing. `None` if the node has no anonymous visitors.
     #[must_use]
-    pub fn anonymous_secrets(&self) -> Option<Arc<Secrets>> {
-        self.anonymous.as_ref().map(Reloaded::now)
+    pub fn anonymous_secrets(&self) -> Option<Result<Arc<Secrets>, Denial>> {
+        self.anonymous.as_ref().map(|secrets| secrets.in_force().ok_or(Denial::FileMissing))
     }
 
     /// The hashes of the listed tokens, as they are now.
@@ -243,15 +221,23 @@ impl Access {
     }
 
     fn check(&self, token: &str) -> Result<Caller, Denial> {
-        let tokens = self.tokens.as_ref().map(Reloaded::now);
-        let jwts = self.jwts.as_ref().map(Reloaded::now);
+        let tokens = self.tokens.as_ref().and_then(Reloaded::in_force);
+        let jwts = self.jwts.as_ref().and_then(Reloaded::in_force);
+        let lacks_tokens = self.tokens.is_some() && tokens.is_none();
+        let lacks_keys = self.jwts.is_some() && jwts.is_none();
         match (caller(tokens.as_deref(), jwts.as_deref(), token), &self.anonymous) {
             // An issuer may let its users choose their names. Such a user must not be able to act as an anonymous visitor.
             (Ok(Caller::User(user)), Some(_)) if user.id.starts_with(anonymous::USER_PREFIX) => {
                 Err(Denial::ReservedUser)
             }
             (Err(Denial::Unknown), Some(secrets)) if token.starts_with(anonymous::TOKEN_PREFIX) => {
-                secrets.now().user(token).map(Caller::Anonymous)
+                secrets.in_force().ok_or(Denial::FileMissing)?.user(token).map(Caller::Anonymous)
+            }
+            (Err(Denial::Unknown | Denial::JwtMalformed), _) if lacks_tokens => {
+                Err(Denial::FileMissing)
+            }
+            (Err(Denial::Unknown), _) if lacks_keys && token.contains('.') => {
+                Err(Denial::FileMissing)
             }
             (caller, _) => caller,
         }

@@ -8,9 +8,9 @@
 //!
 //! The reloader also runs the [`Provider`] of keys from a URL, in a task of its own: a slow server must not delay files.
 //!
-//! If a file can't be reloaded, the error is logged and the previous version stays in use: a mistake must not lock
-//! everyone out. A changed file is loaded only once it has stayed the same for one interval, so that a half-written
-//! file is not loaded. SIGHUP loads all files at once, because the operator has finished writing them.
+//! The function that loads a value decides what a mistake in its files means: see [`Loaded`]. A changed file is loaded
+//! only once it has stayed the same for one interval, so that a file is not loaded while an editor replaces it. SIGHUP
+//! loads all files at once, because the operator has finished writing them.
 //!
 //! Symbolic links are followed. Kubernetes updates a mounted secret by pointing the link `..data`
 //! to another folder, so the path stays the same and leads to a new file.
@@ -21,7 +21,7 @@ use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use parking_lot::RwLock;
 use prometheus_client::metrics::gauge::Gauge;
@@ -34,11 +34,36 @@ use crate::provider::Provider;
 /// The interval between checks of the files. A change takes effect after at most two of them, plus the time to load it.
 pub(crate) const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
+/// How long a file must stay as it was loaded, before its mistake or its absence takes effect. Two checks can find a file
+/// missing by chance, in the middle of two replacements.
+const DOUBT_TIME: Duration = Duration::from_millis(500);
+
+/// The interval between checks of the file during that time.
+const DOUBT_INTERVAL: Duration = Duration::from_millis(5);
+
 /// Bytes of a file. A longer one is an error, so that a wrong path can't fill the memory.
 pub(crate) const FILE_BYTES_MAX: u64 = 1 << 20;
 
-/// The last valid version of a file's contents. Cheap to clone and to read.
-pub struct Reloaded<T>(Arc<RwLock<Arc<T>>>);
+/// The last version of a file's contents that could be loaded. Cheap to clone and to read.
+pub struct Reloaded<T>(Arc<RwLock<Version<T>>>);
+
+struct Version<T> {
+    value: Arc<T>,
+    /// Whether a later load has found [nothing](Loaded::Nothing).
+    is_suspended: bool,
+}
+
+/// What a load has found, and what is wrong with the files.
+pub(crate) enum Loaded<T, E> {
+    /// The files are valid.
+    Whole(T),
+    /// The files have a mistake, and this part of them replaces the previous version.
+    Part(T, E),
+    /// No version is in force until the files are back.
+    Nothing(E),
+    /// Nothing changes.
+    Failed(E),
+}
 
 impl<T> Clone for Reloaded<T> {
     fn clone(&self) -> Self {
@@ -48,17 +73,45 @@ impl<T> Clone for Reloaded<T> {
 
 impl<T> Reloaded<T> {
     pub(crate) fn new(first: T) -> Self {
-        Self(Arc::new(RwLock::new(Arc::new(first))))
+        Self(Arc::new(RwLock::new(Version { value: Arc::new(first), is_suspended: false })))
     }
 
     pub(crate) fn set(&self, next: T) {
-        *self.0.write() = Arc::new(next);
+        *self.0.write() = Version { value: Arc::new(next), is_suspended: false };
     }
 
-    /// Returns the current version. A request must call this only once, so that one version applies to all of it.
+    /// Returns the last version. A request must call this only once, so that one version applies to all of it.
     pub fn now(&self) -> Arc<T> {
-        self.0.read().clone()
+        self.0.read().value.clone()
     }
+
+    /// Like [`Self::now`], but `None` while the files are [gone](Loaded::Nothing). Only this version may admit a client.
+    pub(crate) fn in_force(&self) -> Option<Arc<T>> {
+        let version = self.0.read();
+        (!version.is_suspended).then(|| version.value.clone())
+    }
+
+    /// Puts the result of a load into force, and logs any mistake.
+    fn apply(&self, what: &str, loaded: Loaded<T, impl Display>) {
+        match loaded {
+            Loaded::Whole(value) => self.set(value),
+            Loaded::Part(value, error) => {
+                self.set(value);
+                log_part(what, &error);
+            }
+            Loaded::Nothing(error) => {
+                self.0.write().is_suspended = true;
+                tracing::error!(what, %error, "answering 503 to the clients that need this file; put it back and it reloads");
+            }
+            Loaded::Failed(error) => {
+                tracing::error!(what, %error, "keeping the previous version; fix the file and it reloads");
+            }
+        }
+    }
+}
+
+fn log_part(what: &str, error: &impl Display) {
+    tracing::error!(what, %error, "using only the valid part of the file; fix the file and it reloads");
 }
 
 /// Watches files and reloads them.
@@ -80,7 +133,8 @@ impl Reloader {
     }
 
     /// Loads a value from files, now and whenever one of them changes. `what` is its name in logs,
-    /// as in "the tokens". `load` may block, and must read the same files each time.
+    /// as in "the tokens". `load` may block, and must read the same files each time. After a failed reload, the previous
+    /// version stays in use.
     ///
     /// # Errors
     /// If it can't be loaded now.
@@ -90,42 +144,51 @@ impl Reloader {
         files: Vec<PathBuf>,
         load: impl Fn() -> Result<T, E> + Send + 'static,
     ) -> Result<Reloaded<T>, E> {
-        self.add_or(what, files, load, |_| None)
+        self.add_with(what, files, move |_| load().map_or_else(Loaded::Failed, Loaded::Whole))
     }
 
-    /// Like [`Self::add`]. Whenever the value can't be loaded, `recover` may log the error and return a substitute.
+    /// Like [`Self::add`], but `load` decides what a mistake means. At a reload, `load` gets the previous version.
     ///
     /// # Errors
-    /// If it can't be loaded now, and there is no substitute.
-    pub(crate) fn add_or<T: Send + Sync + 'static, E: Display>(
+    /// If not even a part can be loaded now.
+    pub(crate) fn add_with<T: Send + Sync + 'static, E: Display>(
         &mut self,
         what: &'static str,
         files: Vec<PathBuf>,
-        load: impl Fn() -> Result<T, E> + Send + 'static,
-        recover: impl Fn(&E) -> Option<T> + Send + 'static,
+        load: impl Fn(Option<&T>) -> Loaded<T, E> + Send + 'static,
     ) -> Result<Reloaded<T>, E> {
         // Read the metadata before the contents, so that a change during the load causes a reload.
         let marks = marks(&files);
-        let load = move || match load() {
-            Ok(value) => Ok((value, Loaded::Contents)),
-            Err(error) => Ok((recover(&error).ok_or(error)?, Loaded::Substitute)),
+        let (first, is_stale) = match load(None) {
+            Loaded::Whole(value) => (value, false),
+            Loaded::Part(value, error) => {
+                log_part(what, &error);
+                (value, true)
+            }
+            Loaded::Nothing(error) | Loaded::Failed(error) => return Err(error),
         };
-        let (first, loaded) = load()?;
-        let is_stale = loaded == Loaded::Substitute;
         self.stale.inc_by(is_stale.into());
         let reloaded = Reloaded::new(first);
         let slot = reloaded.clone();
-        let load = Box::new(move || {
-            let (next, loaded) = load().map_err(|error: E| error.to_string())?;
-            slot.set(next);
-            Ok(loaded)
+        let reload = Box::new(move |files: &[PathBuf], marks: &[Mark]| {
+            let loaded = load(Some(&slot.now()));
+            let (outcome, doubt_time) = match loaded {
+                Loaded::Whole(_) => (Outcome::Current, Duration::ZERO),
+                Loaded::Part(..) | Loaded::Nothing(_) => (Outcome::Stale, DOUBT_TIME),
+                Loaded::Failed(_) => (Outcome::Stale, Duration::ZERO),
+            };
+            if !stay_unchanged(files, marks, doubt_time) {
+                return Outcome::Disturbed;
+            }
+            slot.apply(what, loaded);
+            outcome
         });
         self.watched.push(Watched {
             what,
             files,
             seen: marks.clone(),
             loaded: marks,
-            load,
+            reload,
             is_stale,
         });
         Ok(reloaded)
@@ -136,7 +199,7 @@ impl Reloader {
         self.provider = Some(provider);
     }
 
-    /// The number of values whose last reload failed.
+    /// The number of values whose files could not be loaded whole.
     pub fn stale(&self) -> Gauge {
         self.stale.clone()
     }
@@ -177,15 +240,21 @@ impl Reloader {
     }
 }
 
-/// The metadata of a file that changes with its contents; `None` if the file can't be accessed.
-type Mark = Option<[i64; 7]>;
+/// The metadata of a file that changes with its contents, or why the file can't be accessed.
+type Mark = Result<[i64; 7], io::ErrorKind>;
 
-/// What replaced the previous version of a value.
+/// How a reload has ended.
 #[derive(PartialEq, Eq)]
-enum Loaded {
-    Contents,
-    Substitute,
+enum Outcome {
+    Current,
+    /// The files could not be loaded whole.
+    Stale,
+    /// The files have changed during the load, so its result was dropped.
+    Disturbed,
 }
+
+/// Reloads a value from files that have these marks.
+type Reload = Box<dyn Fn(&[PathBuf], &[Mark]) -> Outcome + Send>;
 
 /// A value that is loaded from files.
 struct Watched {
@@ -195,8 +264,8 @@ struct Watched {
     seen: Vec<Mark>,
     /// The marks before the last load, whether it succeeded or not.
     loaded: Vec<Mark>,
-    load: Box<dyn Fn() -> Result<Loaded, String> + Send>,
-    /// Whether the last load failed.
+    reload: Reload,
+    /// Whether the last load found a mistake.
     is_stale: bool,
 }
 
@@ -218,18 +287,29 @@ impl Watched {
         if !is_due {
             return;
         }
+        let outcome = (self.reload)(&self.files, &marks);
+        if outcome == Outcome::Disturbed {
+            return;
+        }
         // This holds even if the load fails, so that an invalid file causes one error and not one at each check.
         self.loaded = marks;
-        let what = self.what;
-        let result = (self.load)();
-        self.is_stale = result != Ok(Loaded::Contents);
-        match result {
-            Ok(_) => tracing::info!(what, files = ?self.files, "reloaded"),
-            Err(error) => {
-                tracing::error!(what, %error, "keeping the previous version; fix the file and it reloads");
-            }
+        self.is_stale = outcome == Outcome::Stale;
+        if !self.is_stale {
+            tracing::info!(what = self.what, files = ?self.files, "reloaded");
         }
     }
+}
+
+/// Whether the files have the `expected` marks now, and keep them for this time.
+fn stay_unchanged(files: &[PathBuf], expected: &[Mark], time: Duration) -> bool {
+    let began = Instant::now();
+    while marks(files) == expected {
+        if began.elapsed() >= time {
+            return true;
+        }
+        std::thread::sleep(DOUBT_INTERVAL);
+    }
+    false
 }
 
 fn marks(files: &[PathBuf]) -> Vec<Mark> {
@@ -237,9 +317,9 @@ fn marks(files: &[PathBuf]) -> Vec<Mark> {
 }
 
 fn mark(file: &Path) -> Mark {
-    let metadata = std::fs::metadata(file).ok()?;
+    let metadata = std::fs::metadata(file).map_err(|error| error.kind())?;
     // Change time covers permissions too: fixing them must trigger a reload.
-    Some([
+    Ok([
         metadata.dev().cast_signed(),
         metadata.ino().cast_signed(),
         metadata.size().cast_signed(),

@@ -99,35 +99,41 @@ pub fn check_name(name: &str) -> Result<(), String> {
 impl Tokens {
     /// Parses a tokens file. `file` is only for errors.
     pub fn parse(file: &Path, bytes: &[u8]) -> Result<Self, AccessFileError> {
-        let Ok(text) = std::str::from_utf8(bytes) else {
-            return Err(FileKind::Tokens.wrong(file, "is not UTF-8 text; check the path"));
-        };
-        Self::from_lines(FileKind::Tokens, file, text)
+        Self::of_all_lines(FileKind::Tokens, file, bytes)
     }
 
     /// Parses the lines of the setting `tokens`.
     pub fn from_setting(lines: &str) -> Result<Self, AccessFileError> {
-        Self::from_lines(FileKind::TokensSetting, Path::new("tokens (LIKEWISE_TOKENS)"), lines)
+        let name = Path::new("tokens (LIKEWISE_TOKENS)");
+        Self::of_all_lines(FileKind::TokensSetting, name, lines.as_bytes())
     }
 
-    fn from_lines(kind: FileKind, file: &Path, text: &str) -> Result<Self, AccessFileError> {
+    fn of_all_lines(kind: FileKind, file: &Path, bytes: &[u8]) -> Result<Self, AccessFileError> {
+        let (tokens, error) = Self::of_valid_lines(kind, file, bytes);
+        error.map_or(Ok(tokens), Err)
+    }
+
+    /// The tokens of the valid lines, and the error for all other lines.
+    pub(crate) fn of_valid_lines(
+        kind: FileKind,
+        file: &Path,
+        bytes: &[u8],
+    ) -> (Self, Option<AccessFileError>) {
         let mut found: Vec<(usize, Entry)> = Vec::new();
-        for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !is_comment(line)) {
-            let wrong = |problem| kind.wrong_at(file, format!("line {number}"), problem);
-            let entry = Entry::parse(line).map_err(wrong)?;
+        let error = kind.take_lines(file, bytes, |number, line| {
+            let entry = Entry::parse(line)?;
             if let Some((first, _)) = found.iter().find(|(_, other)| other.hash == entry.hash) {
-                return Err(wrong(format!(
-                    "repeats the token of line {first}; remove one of the two"
-                )));
+                return Err(format!("repeats the token of line {first}; remove one of the two"));
             }
             if found.len() == TOKENS_MAX {
-                return Err(wrong(format!(
+                return Err(format!(
                     "exceeds the limit of {TOKENS_MAX} tokens; remove those that are no longer used"
-                )));
+                ));
             }
             found.push((number, entry));
-        }
-        Ok(Self(found.into_iter().map(|(_, entry)| entry).collect()))
+            Ok(())
+        });
+        (Self(found.into_iter().map(|(_, entry)| entry).collect()), error)
     }
 
     /// Returns the same tokens, after a warning if there is none.
@@ -192,18 +198,15 @@ impl Entry {
     }
 }
 
-fn is_comment(line: &str) -> bool {
-    let line = line.trim_start();
-    line.is_empty() || line.starts_with('#')
-}
-
 /// Splits off the first word.
 fn word(text: &str) -> (&str, &str) {
     let text = text.trim_start();
     text.split_once(char::is_whitespace).unwrap_or((text, ""))
 }
 
-fn hash(token: &[u8]) -> [u8; 32] {
+/// The hash by which a tokens file knows a token.
+#[must_use]
+pub fn hash(token: &[u8]) -> TokenHash {
     Sha256::digest(token).into()
 }
 

@@ -197,7 +197,7 @@ impl Metrics {
         let (shed, denied) = register_refusals(registry);
         let known_operations = register_operations(registry);
 
-        let help = "Certificate, key and token files that the node could not reload. The node still uses their previous contents";
+        let help = "Certificate, key and token files that the node could not reload, or could reload only in part";
         registry.register("files_stale", help, stale);
         registry.register_collector(Box::new(NodeCollector(cluster)));
         if let Some(backup) = backup {

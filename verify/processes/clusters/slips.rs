@@ -81,7 +81,7 @@ const ACCESS: &[Slip] = &[
     Slip {
         findings: &["file-not-loaded"],
         remedy: "Fix the file",
-        make: |site| site.write("last.tokens", "half a line"),
+        make: |site| site.write("last.tokens", &format!("half a line\n{}", site.read("tokens"))),
         mend: |site| site.write("last.tokens", &site.read("tokens")),
     },
     Slip {

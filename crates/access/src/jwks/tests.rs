@@ -108,6 +108,23 @@ fn a_set_without_a_usable_key_says_why_for_each_key() {
     }
 }
 
+#[test]
+fn an_invalid_file_keeps_only_the_keys_that_it_still_has() {
+    let all = parse(JWKS).unwrap();
+    let set: Value = serde_json::from_str(JWKS).unwrap();
+    let ids_in = |text: String| {
+        assert!(parse(&text).is_err(), "{text}");
+        Vec::from_iter(all.still_in(text.as_bytes()).keys.into_iter().filter_map(|key| key.id))
+    };
+    let [secret, rsa] = [&set["keys"][0], &set["keys"][1]];
+    assert_eq!(ids_in(format!("{JWKS},")).len(), all.count());
+    assert_eq!(ids_in(format!("{{\"keys\":[{rsa},]}}")), ["r"]);
+    for comment in [format!("  // {rsa},"), format!("#{rsa},"), format!("/*\n{rsa},\n*/")] {
+        assert_eq!(ids_in(format!("{{\"keys\":[\n{comment}\n{secret}]}}")), ["h"], "{comment}");
+    }
+    assert_eq!(ids_in(String::new()), [""; 0]);
+}
+
 /// The key of `jwks.json`, with another modulus or exponent.
 fn rsa(modulus: Option<&str>, exponent: &str) -> Result<Keys, String> {
     let set: Value = serde_json::from_str(JWKS).unwrap();

@@ -85,6 +85,57 @@ async fn an_invalid_file_is_tried_once_per_change_and_changes_nothing() {
     assert_eq!(reloader.stale().get(), 0);
 }
 
+/// A reloader for a text that is suspended while its file is missing. `meanwhile` runs after each read of a reload.
+fn text(file: &Path, meanwhile: impl Fn() + Send + 'static) -> (Reloader, Reloaded<Vec<u8>>) {
+    let mut reloader = Reloader::new().unwrap();
+    let path = file.to_owned();
+    let load = move |previous: Option<&Vec<u8>>| {
+        let loaded = bytes(&path).map_or_else(Loaded::Nothing, Loaded::Whole);
+        if previous.is_some() {
+            meanwhile();
+        }
+        loaded
+    };
+    let text = reloader.add_with("the text", vec![file.to_owned()], load).unwrap();
+    (reloader, text)
+}
+
+#[tokio::test]
+async fn what_a_load_finds_in_the_middle_of_a_replacement_takes_no_effect() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("text");
+    let begin_replacement: [fn(&Path) -> io::Result<()>; 2] =
+        [|file| std::fs::remove_file(file), |file| std::fs::write(file, "")];
+    for begin in begin_replacement {
+        std::fs::write(&file, "old").unwrap();
+        let path = file.clone();
+        let (mut reloader, text) = text(&file, move || std::fs::write(&path, "newer").unwrap());
+        begin(&file).unwrap();
+        reloader.check(false);
+        reloader.check(false);
+        assert_eq!(std::fs::read(&file).unwrap(), b"newer", "the second check loads the file");
+        assert_eq!(*text.in_force().unwrap(), b"old");
+        assert_eq!(reloader.stale().get(), 0);
+    }
+}
+
+#[tokio::test]
+async fn a_missing_file_suspends_its_value_until_it_is_back() {
+    let folder = tempfile::tempdir().unwrap();
+    let (file, aside) = (folder.path().join("text"), folder.path().join("aside"));
+    std::fs::write(&file, "old").unwrap();
+    let (mut reloader, text) = text(&file, || {});
+    std::fs::rename(&file, &aside).unwrap();
+    reloader.check(false);
+    assert!(text.in_force().is_some(), "an editor may be replacing the file");
+    reloader.check(false);
+    assert_eq!((text.in_force(), reloader.stale().get()), (None, 1));
+    std::fs::rename(&aside, &file).unwrap();
+    reloader.check(false);
+    reloader.check(false);
+    assert_eq!((text.in_force(), reloader.stale().get()), (Some(Arc::new(b"old".into())), 0));
+}
+
 #[tokio::test]
 async fn a_link_with_a_new_target_is_a_change() {
     let folder = tempfile::tempdir().unwrap();

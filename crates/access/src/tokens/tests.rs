@@ -82,7 +82,19 @@ fn errors_name_the_line_and_quote_nothing() {
         assert!(error.contains("; "), "no remedy in {error}");
     }
     let error = Tokens::parse(Path::new("FILE"), b"\xff").err().unwrap().to_string();
-    assert_eq!(error, "tokens file FILE is not UTF-8 text; check the path");
+    assert!(error.starts_with("tokens file FILE: line 1 is not UTF-8 text; check the"), "{error}");
+}
+
+#[test]
+fn invalid_lines_are_skipped_and_the_first_five_are_named() {
+    let valid = format!("read sha256:{HASH}\n");
+    let text = [b"a note\n# Andr\xe9\n", valid.as_bytes(), &b"admin\n".repeat(5)].concat();
+    let (tokens, error) = Tokens::of_valid_lines(FileKind::Tokens, Path::new("FILE"), &text);
+    assert_eq!(tokens.find(TOKEN), token_caller(Permission::Read, ""));
+    let error = error.unwrap().to_string();
+    let named = (1..=8).filter(|number| error.contains(&format!(" line {number} ")));
+    assert_eq!(Vec::from_iter(named), [1, 2, 4, 5, 6], "{error}");
+    assert!(error.ends_with("in all, 7 lines are invalid"), "{error}");
 }
 
 #[test]

@@ -165,7 +165,7 @@ fn find_outdated_files(survey: &Survey, report: &mut Report) {
     let outdated = survey.with(|facts| facts.setup.has_unloaded_file);
     report.find(Name::FileNotLoaded, &outdated, |nodes| Texts {
         problem: format!("{nodes} could not load the newest tokens, keys or certificate."),
-        harm: "The previous version stays in use, so a revoked token may still work.",
+        harm: "Clients with a valid token may be refused. If the file or the URL can't be read, a revoked token or key may still work.",
         remedy: format!("Fix the file or the URL that the log of {nodes} names."),
     });
 

@@ -168,7 +168,10 @@ impl Checker {
             ]);
         }
         digests.extend(
-            access.anonymous_secrets().map(|secrets| (Shared::AnonymousSecrets, secrets.digest())),
+            access
+                .anonymous_secrets()
+                .and_then(Result::ok)
+                .map(|secrets| (Shared::AnonymousSecrets, secrets.digest())),
         );
         let private_kinds = visitor_settings(&config.access, access).private_kinds;
         digests.extend(private_kinds.map(|digest| (Shared::PrivateKinds, digest)));

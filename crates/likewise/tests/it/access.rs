@@ -44,13 +44,13 @@ fn wait_until(what: &str, is_done: impl Fn() -> bool) {
     wait::wait_until(what, TIMEOUT, || wait::check(is_done(), String::new));
 }
 
-fn request(node: &Node, method: &str, path: &str, token: &str) -> Answer {
+pub(crate) fn request(node: &Node, method: &str, path: &str, token: &str) -> Answer {
     let mut client = Client::connect(node.url.trim_start_matches("http://").parse().unwrap());
     client.request(method, path, &[("authorization", &format!("Bearer {token}"))], b"")
 }
 
 /// Sends commands with replies of one line to the Redis port.
-fn redis<const N: usize>(node: &Node, commands: [&str; N]) -> [String; N] {
+pub(crate) fn redis<const N: usize>(node: &Node, commands: [&str; N]) -> [String; N] {
     let address = node.redis.as_deref().unwrap().trim_start_matches("redis://");
     let stream = TcpStream::connect(address).unwrap();
     stream.set_read_timeout(Some(TIMEOUT)).unwrap();
@@ -77,7 +77,7 @@ pub(crate) fn written(folder: &Path, name: &str, text: &str) -> (PathBuf, String
 }
 
 #[test]
-fn tokens_are_reloaded_and_an_invalid_file_changes_nothing() {
+fn tokens_are_reloaded_and_an_unreadable_file_changes_nothing() {
     let folder = tempfile::tempdir().unwrap();
     let (old, new) = (token("old"), token("new"));
     let (file, argument) = written(folder.path(), "tokens", &line("read", &old));
@@ -90,17 +90,9 @@ fn tokens_are_reloaded_and_an_invalid_file_changes_nothing() {
     wait_until("the new token is accepted", || is_accepted(&node, &new));
     assert!(is_accepted(&node, &old), "the old token is still in the file");
 
-    // An invalid file is reported and changes nothing.
-    std::fs::write(&file, format!("{}read {old}\n", line("read", &new))).unwrap();
-    node.reload();
-    let message = node.wait_for_log("keeping the previous version");
-    assert!(
-        message.contains(": line 2 must have sha256: and") && message.contains(&argument),
-        "{message}"
-    );
-    assert!(!message.contains(&old), "{message}");
-    assert!(is_accepted(&node, &old) && is_accepted(&node, &new));
+    // A folder in the file's place gives an error to root too.
     std::fs::remove_file(&file).unwrap();
+    std::fs::create_dir(&file).unwrap();
     node.reload();
     assert!(
         node.wait_for_log("can't read the tokens file").contains("keeping the previous version")
@@ -108,6 +100,7 @@ fn tokens_are_reloaded_and_an_invalid_file_changes_nothing() {
     assert!(is_accepted(&node, &old) && is_accepted(&node, &new));
 
     // Reload without a signal.
+    std::fs::remove_dir(&file).unwrap();
     replace(&file, &line("read", &new));
     wait_until("the old token is rejected", || !is_accepted(&node, &old));
     assert!(is_accepted(&node, &new));
@@ -147,17 +140,13 @@ fn a_node_starts_without_a_usable_jwt_key_and_says_why() {
     let (_, tokens) = written(folder.path(), "tokens", &line("read", &reader));
     let settings = ["--tokens-file", &tokens, "--jwks-file", &keys, "--jwt-audience", "likewise"];
     let mut node = Node::start(&folder.path().join("data"), &settings);
-    let message = node.wait_for_log("no JWT is accepted until the file has a usable key");
+    let message = node.wait_for_log("has no key for");
     assert!(message.contains("key 1 is an RSA key of 1024 bits"), "{message}");
     assert!(is_accepted(&node, &reader) && !is_accepted(&node, &golden("ES256")));
     replace(&file, JWKS);
     node.reload();
     wait_until("the new key is accepted", || is_accepted(&node, &golden("ES256")));
-    // An invalid file changes nothing, but an empty set withdraws all keys.
-    replace(&file, "{}");
-    node.reload();
-    node.wait_for_log("keeping the previous version");
-    assert!(is_accepted(&node, &golden("ES256")));
+    // An empty set withdraws all keys.
     replace(&file, r#"{"keys":[]}"#);
     node.reload();
     wait_until("the withdrawn key is rejected", || !is_accepted(&node, &golden("ES256")));

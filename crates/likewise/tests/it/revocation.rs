@@ -11,6 +11,8 @@ use tempfile::TempDir;
 use crate::api::access::{line, token};
 use crate::api::client::{Answer, Client};
 
+mod slips;
+
 const LEAKED: &str = "leaked";
 const KEPT: &str = "kept";
 
@@ -70,6 +72,19 @@ fn the_last_token_can_be_revoked_and_the_node_starts_without_one() {
 
     fs::write(&site.file, line("admin", &token(KEPT))).unwrap();
     site.wait_for_status(KEPT, 200);
+}
+
+#[test]
+fn a_missing_file_ends_the_streams() {
+    let site = Site::start();
+    let mut stream = site.client();
+    let head =
+        stream.request_head("GET", "/v1/cluster/events", &[("authorization", &bearer(LEAKED))]);
+    assert_eq!(head.status, 200);
+    fs::remove_file(&site.file).unwrap();
+    site.wait_for_status(LEAKED, 503);
+    // This returns only at the end of the stream.
+    assert!(!stream.chunks().is_empty());
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use likewise_harness::jwt::{JWKS, claims, signed};
-use likewise_harness::wait::TIMEOUT;
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use super::client::{Client, Reply, node};
 use crate::access::{replace, written};
@@ -85,6 +85,27 @@ fn a_revoked_token_no_longer_works() {
         std::thread::sleep(Duration::from_millis(50));
     }
     assert_eq!(client.say(&format!("AUTH {new}")), "+OK");
+}
+
+#[test]
+fn a_client_retries_while_the_tokens_file_is_missing_and_stays_logged_in() {
+    let folder = tempfile::tempdir().unwrap();
+    let lines = line("read", &token("read"));
+    let (file, argument) = written(folder.path(), "tokens", &lines);
+    let node = node(&["--tokens-file", &argument]);
+    let mut client = Client::of(&node);
+    assert_eq!(client.say(&format!("AUTH {}", token("read"))), "+OK");
+    let mut reload_until = |expected: &str| {
+        node.reload();
+        wait_until(&format!("the reply is {expected}"), TIMEOUT, || {
+            let reply = client.say("SCARD p");
+            check(reply.starts_with(expected), || reply)
+        });
+    };
+    std::fs::remove_file(&file).unwrap();
+    reload_until("-TRYAGAIN ");
+    replace(&file, &lines);
+    reload_until("0");
 }
 
 #[test]

@@ -30,6 +30,7 @@ pub(crate) async fn create(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, client, visitor, uri, body, .. } = call;
     Parameters::parse(uri, &[])?;
     let secrets = api.access.anonymous_secrets().ok_or(ApiError::NoAnonymous)?;
+    let secrets = secrets.map_err(|denial| api.denied(denial))?;
     let body = read(body, api, visitor).await?;
     let renewal = if body.is_empty() { Ok(Renewal::default()) } else { object(&body) };
     let NewVisitor { user, token, seed } = match renewal.map_err(ApiError::Body)?.seed {

@@ -228,7 +228,7 @@ impl ApiError {
             Self::Denied(Denial::Missing | Denial::NotPublic) => &problem::MISSING_TOKEN,
             Self::Denied(denial) if denial.is_for_valid_token() => &problem::FORBIDDEN,
             Self::OtherOrigin(_) | Self::Stranger(_) => &problem::FORBIDDEN,
-            Self::Denied(Denial::KeysUnavailable) => &problem::KEYS_UNAVAILABLE,
+            Self::Denied(denial) if denial.is_temporary() => &problem::KEYS_UNAVAILABLE,
             Self::Denied(_) => &problem::INVALID_TOKEN,
             Self::Backup(_) => &problem::INVALID_BACKUP,
             Self::Partial { cause, .. }
