@@ -17,7 +17,9 @@ use crate::source::{Members, Source};
 pub mod metrics;
 pub mod follower;
 mod appender;
+mod losses;
 mod others;
+mod site;
 pub mod expiry;
 pub mod read_back;
 mod full;
@@ -143,7 +145,11 @@ fn finish(follower: &Follower, current: &CurrentSeries, nodes: &dyn Source) -> E
         let appended = append(follower, current, nodes);
         let is_stored = appended.as_ref().is_ok_and(|wait| !wait.is_zero());
         if is_stored && had_series && current.lock().is_some() {
-            return Ok(());
+            // The disk of the node may end with its process. A lookup that fails is no reason to delay the stop.
+            let lost = losses::look_up(follower, current).unwrap_or_default();
+            if !lost.is_some_and(|series| losses::abandon(follower, current, series)) {
+                return Ok(());
+            }
         }
         match appended {
             Ok(Duration::ZERO) => {}

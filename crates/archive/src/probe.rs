@@ -48,7 +48,7 @@ pub fn traces(target: &Target) -> Result<Traces, ArchiveError> {
 
 /// Writes the first file `writer`, which gives an unused target to the site with these tokens.
 pub fn give_to_site(target: &Target, tokens: &[TokenHash]) -> Result<(), ArchiveError> {
-    let mut record = Record { is_released: true, ..Record::default() };
+    let mut record = Record::released();
     record.site.add(tokens);
     in_time("write to", target, FILE_TIMEOUT, move |target| {
         target.write_top(writer::NAME, record.to_bytes(), None)

@@ -185,6 +185,14 @@ impl S3 {
         Ok(bytes.map(Vec::from))
     }
 
+    /// Whether an object exists. `silence_max` shortens the wait for an answer.
+    pub(crate) fn has(&self, name: &str, silence_max: Duration) -> Result<bool, ArchiveError> {
+        let extensions = limited(Some(silence_max));
+        let options = GetOptions { head: true, extensions, ..Default::default() };
+        let found = self.runtime.block_on(self.store.get_opts(&self.at(name), options));
+        Ok(optional(found).map_err(self.failed("look up", name))?.is_some())
+    }
+
     pub(crate) fn write(
         &self,
         name: &str,

@@ -116,6 +116,12 @@ impl<'a> Series<'a> {
         self.point(Timestamp::MAX)
     }
 
+    /// Whether the series has a restore point, and has lost no piece. No later piece names the last piece, so only the writer,
+    /// who knows which piece it has `written` last, can notice the loss of that piece.
+    pub(crate) fn is_whole(&self, written: Option<Piece>) -> bool {
+        self.sound_point().is_some() && written.is_none_or(|piece| self.pieces.contains(&piece))
+    }
+
     /// The time of the last piece.
     pub fn end(&self) -> Timestamp {
         self.pieces.last().map_or(self.name.begun, |piece| piece.time)

@@ -1,6 +1,7 @@
 //! Where a follower gets the likes: from the HTTP API of a cluster, or from anything else with a change feed.
 
 use jiff::Timestamp;
+use likewise_access::tokens::TokenHash;
 use likewise_backup::format::Header;
 use likewise_state::delta::Delta;
 
@@ -15,6 +16,11 @@ pub const START: &str = "start";
 pub trait Source: Send {
     /// The members of the cluster.
     fn members(&self) -> Result<Members, ArchiveError>;
+
+    /// The hash of the token with which the source asks the nodes. The follower notes that token in the target.
+    fn token(&self) -> Option<TokenHash> {
+        None
+    }
 
     /// The page of the change feed after a cursor. If the follower `is_storing` its pieces, the page counts as a backup.
     fn page(&self, cursor: &str, is_storing: bool) -> Result<Page, ArchiveError>;

@@ -97,6 +97,11 @@ impl Target {
         matches!(&self.place, Place::Folder(root) if !root.is_dir())
     }
 
+    /// Whether the target is a missing folder that no write creates. That is an outage, and says nothing about the files.
+    pub(crate) fn is_unmounted(&self) -> bool {
+        !self.is_created && self.lacks_folder()
+    }
+
     /// Creates the folder of the target, now and whenever a write finds it missing. A bucket is never created.
     pub fn create(&mut self) -> Result<(), ArchiveError> {
         self.is_created = true;
@@ -163,6 +168,22 @@ impl Target {
         }
     }
 
+    /// Whether a file exists. `silence_max` shortens the wait for an answer of S3.
+    pub(crate) fn has(
+        &self,
+        folder: &str,
+        name: &str,
+        silence_max: Duration,
+    ) -> Result<bool, ArchiveError> {
+        match &self.place {
+            Place::Folder(root) => {
+                let path = root.join(folder).join(name);
+                path.try_exists().map_err(ArchiveError::file(format!("look up {}", path.display())))
+            }
+            Place::S3(s3) => s3.has(&format!("{folder}/{name}"), silence_max),
+        }
+    }
+
     /// The content of a file, if it exists.
     pub(crate) fn read(&self, folder: &str, name: &str) -> Result<Option<Vec<u8>>, ArchiveError> {
         match &self.place {
@@ -212,7 +233,7 @@ impl Target {
             Place::Folder(root) => root.join(folder),
             Place::S3(s3) => return s3.write(&format!("{folder}/{name}"), bytes, None),
         };
-        if !self.is_created && self.lacks_folder() {
+        if self.is_unmounted() {
             return Err(ArchiveError::NoFolder { target: self.to_string() });
         }
         create_folder(&folder, self.is_created)?;

@@ -1,5 +1,6 @@
 //! The format of the file `writer`, which a node with `--backup` keeps in its target. The file is the lock of the target,
 //! has the proof for the node's next start, says how far the backup must reach, and tells which site the target belongs to.
+//! `likewise init` and the separate follower write only the site.
 
 use std::time::Duration;
 
@@ -57,6 +58,11 @@ pub struct Proof {
 }
 
 impl Record {
+    /// The file of a target that no node has written yet.
+    pub(crate) fn released() -> Self {
+        Self { is_released: true, ..Self::default() }
+    }
+
     /// The file of a target, if there is one. `silence_max` shortens the wait for an answer of S3.
     pub fn read(target: &Target, silence_max: Duration) -> Result<Option<Self>, ArchiveError> {
         Ok(target.read_top(NAME, Some(silence_max))?.as_deref().map(Self::parse))

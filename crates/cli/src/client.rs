@@ -7,6 +7,7 @@ use std::io;
 use std::time::Duration;
 
 use jiff::Timestamp;
+use likewise_access::tokens::TokenHash;
 use likewise_api::problem::ProblemDocument;
 use likewise_api::writes::BulkAnswer;
 use likewise_args::{NodeArgs, port_variable};
@@ -137,6 +138,11 @@ impl Client {
     /// The header line with the token, if there is one, for code that writes raw requests.
     pub(crate) fn header_lines(&self) -> String {
         self.token.as_ref().map_or_else(String::new, Token::header_line)
+    }
+
+    /// The hash of the token, if there is one.
+    pub(crate) fn token_hash(&self) -> Option<TokenHash> {
+        self.token.as_ref().map(Token::hash)
     }
 
     /// GET, answered by JSON.

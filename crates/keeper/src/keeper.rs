@@ -87,6 +87,7 @@ impl Opened {
             interval: settings.tick,
             full_every: settings.full_every(),
             keep: settings.keep,
+            list_every: settings.list_every(),
             finishes: true,
             read_back_after: Some(settings.read_back_delay()),
         };
@@ -318,10 +319,12 @@ impl Report {
         });
         let mut recent_failures = follower.metrics.failing_for(Duration::ZERO);
         recent_failures.remove(expiry::TASK);
-        let saved = *saved.lock();
+        let stored = follower.metrics.stored();
+        // A series that has lost pieces has no restore point, whatever it had before.
+        let saved = saved.lock().filter(|_| stored.is_some());
         OwnBackup {
             target: follower.target.to_string(),
-            stored: follower.metrics.stored().map(|time| time.as_second()),
+            stored: stored.map(|time| time.as_second()),
             is_on_data_disk,
             trouble: trouble.lock().clone().or(failure),
             has_all: recent_failures.is_empty() && saved == Some(state.root_digest()),

@@ -34,6 +34,11 @@ impl Settings {
         self.keep.min(Duration::from_hours(24))
     }
 
+    /// The time between two searches for missing pieces and for expired series.
+    pub(crate) fn list_every(&self) -> Duration {
+        self.tick * 120
+    }
+
     /// The time between two reads of the lock of another process.
     pub(crate) fn poll(&self) -> Duration {
         self.tick / 5

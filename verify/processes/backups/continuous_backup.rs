@@ -15,6 +15,7 @@ mod shards;
 mod clusters;
 mod clocks;
 mod scripts;
+mod staging;
 mod stores;
 mod undo;
 

@@ -23,6 +23,7 @@ mod gaps;
 mod expiry;
 mod late;
 mod read_back;
+mod cleanup;
 mod refilling;
 mod hiccups;
 #[cfg(feature = "update")]

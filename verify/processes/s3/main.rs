@@ -6,3 +6,4 @@ mod seaweed;
 mod objects;
 mod disaster;
 mod own_backup;
+mod cleanup;

@@ -11,7 +11,7 @@ use likewise_harness::node::{ANY_PORT, Setup};
 use likewise_harness::process::Process;
 use likewise_harness::site::use_s3;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
-use serde_json::json;
+use serde_json::{Value, json};
 use tempfile::TempDir;
 
 pub(crate) const SECRET: &str = "secret-of-the-test";
@@ -22,6 +22,8 @@ pub(crate) const READER: &str = "reader";
 /// A server with the bucket `likes`.
 pub(crate) struct Seaweed {
     endpoint: String,
+    /// The URL of the server's own interface to its files, which needs no signature.
+    filer: String,
     _process: Process,
     _folder: TempDir,
 }
@@ -73,7 +75,7 @@ impl Seaweed {
             let status = created.map_err(failed)?.status();
             check(status.is_success(), || format!("{status}\n{}", log.from(0).join("\n")))
         });
-        Self { endpoint, _process: process, _folder: folder }
+        Self { endpoint, filer, _process: process, _folder: folder }
     }
 
     /// A command of the binary. Its environment names only this server, so it never looks for Amazon or for credentials.
@@ -87,6 +89,19 @@ impl Seaweed {
     /// Gives a node the environment of [`Self::command`].
     pub(crate) fn connect(&self, setup: &mut Setup) {
         use_s3(setup, &self.endpoint, "likewise", SECRET);
+    }
+
+    /// Deletes all series below a prefix of the bucket, as a cleanup job does, and leaves the other files.
+    pub(crate) fn delete_series(&self, prefix: &str) {
+        let request = agent(TIMEOUT).get(format!("{}/buckets/likes/{prefix}/", self.filer));
+        let response = request.header("accept", "application/json").call().unwrap();
+        let listing: Value = serde_json::from_reader(response.into_body().into_reader()).unwrap();
+        let entries = listing["Entries"].as_array().unwrap().iter();
+        let paths = entries.map(|entry| entry["FullPath"].as_str().unwrap());
+        for path in paths.filter(|path| path.contains("Z_")) {
+            let url = format!("{}{path}?recursive=true", self.filer);
+            assert!(agent(TIMEOUT).delete(url).call().unwrap().status().is_success());
+        }
     }
 
     pub(crate) fn run(&self, arguments: &[&str]) -> Output {

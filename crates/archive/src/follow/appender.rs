@@ -31,7 +31,10 @@ pub(super) struct Appender {
     origin: Origin,
     /// Whether the node that has answered last is of another cluster.
     pub(super) is_foreign: bool,
-    last: Option<Piece>,
+    /// The oldest piece.
+    pub(super) first: Option<Piece>,
+    /// The newest piece that is stored.
+    pub(super) last: Option<Piece>,
     /// The cursor of the last piece, or one that only empty pages lead to from there.
     pub(super) cursor: String,
     /// When this process wrote the last piece.
@@ -77,6 +80,7 @@ impl Appender {
                 Ok(Some(Self {
                     series: series.name,
                     origin,
+                    first: series.pieces.first().copied(),
                     last: Some(last),
                     cursor,
                     ..Self::default()
@@ -188,6 +192,7 @@ impl Appender {
             if is_point && (piece.entries > 0 || follows_part) {
                 nodes.note_stored_changes(piece.time);
             }
+            self.first.get_or_insert(piece);
             (self.last, self.written) = (Some(piece), Some(Instant::now()));
         }
         if is_point {
@@ -214,9 +219,7 @@ impl Appender {
 
     /// Whether the target lists the last piece, and all pieces before it.
     fn has_all_pieces(&self, follower: &Follower) -> bool {
-        let Ok(series) = Series::list(&follower.target, self.series) else { return false };
-        let has_last = self.last.is_some_and(|last| series.pieces.contains(&last));
-        has_last && series.sound_point().is_some()
+        Series::list(&follower.target, self.series).is_ok_and(|series| series.is_whole(self.last))
     }
 
     fn write(

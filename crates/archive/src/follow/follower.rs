@@ -23,6 +23,9 @@ pub struct Settings {
     pub full_every: Duration,
     /// How far back a restore can go.
     pub keep: Duration,
+    /// The longest time between two listings of the latest series, in which the follower looks for missing pieces. It then
+    /// also looks for expired series.
+    pub list_every: Duration,
     /// Whether a follower that is stopped first finishes a replay or its first full backup, and outlasts failures of the
     /// target for that. The caller limits that time.
     pub finishes: bool,

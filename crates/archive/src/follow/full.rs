@@ -1,5 +1,5 @@
-//! Makes full backups, each of which begins a series, and decides when to read a series back and when to look for expired
-//! series.
+//! Makes full backups, each of which begins a series, and decides when to read a series back, and when to look for missing
+//! pieces and for expired series.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,12 +10,14 @@ use jiff::Timestamp;
 use super::appender::{Appender, CurrentSeries};
 use super::expiry::{self, Expiry};
 use super::follower::{Failures, Follower};
+use super::losses;
 use super::others;
 use super::read_back::ReadBack;
+use super::site;
 use crate::catalog::{Catalog, Cluster};
 use crate::error::ArchiveError;
 use crate::piece::ago;
-use crate::s3::is_hiccup;
+use crate::s3::{is_denied, is_hiccup};
 use crate::series::{Series, SeriesName};
 use crate::source::{Members, Source};
 
@@ -24,9 +26,6 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The longest time between two comparisons with a cluster that lacks likes. Each reads pieces of the target.
 const LACKING_INTERVAL: Duration = Duration::from_secs(60);
-
-/// The longest time between two searches for expired series and for missing pieces.
-const EXPIRY_INTERVAL: Duration = Duration::from_secs(600);
 
 /// What the metrics and the log call this work.
 const TASK: &str = "the full backup";
@@ -43,10 +42,8 @@ pub(super) struct FullBackups {
     follower: Arc<Follower>,
     current: Arc<CurrentSeries>,
     nodes: Box<dyn Source>,
-    /// The latest series of this cluster whose full backup is complete.
+    /// The latest series of this cluster whose full backup is complete, unless that series has lost pieces.
     complete: Option<SeriesName>,
-    /// Whether the series `complete` has lost pieces.
-    is_broken: bool,
     /// The reading of the series `complete`, unless that series needs none.
     read_back: Option<ReadBack>,
     /// The series whose full backup is being written.
@@ -85,7 +82,6 @@ impl FullBackups {
             follower,
             current,
             complete,
-            is_broken: false,
             next,
             reference: reference(catalog, members),
             is_compared: false,
@@ -96,15 +92,24 @@ impl FullBackups {
     pub(super) fn run(mut self, has_ended: &AtomicBool) -> Result<(), ArchiveError> {
         let follower = Arc::clone(&self.follower);
         let (mut of_backups, mut of_expiry) = (Failures::default(), Failures::default());
-        let expiry_interval = EXPIRY_INTERVAL.min(follower.settings.keep);
+        let expiry_interval = follower.settings.list_every.min(follower.settings.keep);
+        let lookup_interval = losses::lookup_interval(&follower);
         let mut next_expiry = Instant::now();
+        let mut next_lookup = Instant::now() + lookup_interval;
         while !has_ended.load(Ordering::Relaxed) {
+            if Instant::now() >= next_lookup {
+                if self.may_lack_first_piece() {
+                    next_expiry = Instant::now();
+                }
+                next_lookup = Instant::now() + lookup_interval;
+            }
             if let Some(read_back) = &mut self.read_back
                 && read_back.advance(&follower)?
             {
                 next_expiry = Instant::now();
             }
             if Instant::now() >= next_expiry {
+                site::record_token(&follower.target, &*self.nodes);
                 let attempt = self.expire().map(|()| Duration::ZERO);
                 // A hiccup must not count as a failure until the next search.
                 let is_repeated = attempt.as_ref().is_err_and(is_hiccup);
@@ -171,7 +176,7 @@ impl FullBackups {
         let series = next.series;
         // The new series has caught up with the feed, so the old series can end here without a gap.
         *self.current.lock() = self.next.take();
-        (self.complete, self.is_broken) = (Some(series), false);
+        self.complete = Some(series);
         let reads_back = follower.settings.read_back_after.is_some();
         self.read_back = reads_back.then(|| ReadBack::after(Duration::ZERO, series));
         follower.metrics.complete_full_backup(Timestamp::now());
@@ -182,10 +187,18 @@ impl FullBackups {
     fn is_due(&self) -> bool {
         let due = ago(self.follower.settings.full_every);
         let must_end = |current: &Appender| current.is_foreign || current.is_ahead();
-        self.is_broken
-            || self.read_back.as_ref().is_some_and(ReadBack::needs_full_backup)
+        self.read_back.as_ref().is_some_and(ReadBack::needs_full_backup)
             || self.complete.is_none_or(|series| series.begun <= due)
             || self.current.lock().as_ref().is_none_or(must_end)
+    }
+
+    /// Whether the current series needs a listing now.
+    fn may_lack_first_piece(&self) -> bool {
+        match losses::look_up(&self.follower, &self.current) {
+            Ok(lost) => lost.is_some(),
+            // Some servers deny the lookup of a missing object. The other thread reports an outage.
+            Err(error) => is_denied(&error),
+        }
     }
 
     /// Deletes the series that have expired, and notices if the latest series has lost pieces.
@@ -196,10 +209,14 @@ impl FullBackups {
             others::measure(&self.follower, &Catalog::read(target)?, &self.nodes.members()?);
         }
         let Some(complete) = self.complete else { return Ok(()) };
+        // This comes before the listing, which may lack a piece that is stored meanwhile.
+        let written = self.current.lock().as_ref().and_then(|current| current.last);
         let complete = Series::list(target, complete)?;
-        self.is_broken = complete.sound_point().is_none();
-        if self.is_broken {
-            target.log(format!("a new full backup is needed: {complete} has lost pieces"));
+        if !complete.is_whole(written)
+            && losses::abandon(&self.follower, &self.current, complete.name)
+        {
+            self.complete = None;
+            return Ok(());
         }
         let expiry = Expiry {
             follower: &self.follower,

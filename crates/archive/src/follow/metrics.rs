@@ -39,8 +39,10 @@ impl Metrics {
         Self { target, values: Mutex::default(), failing: Mutex::default() }
     }
 
-    /// Takes the times from the target, so that a restart does not hide an old backup.
+    /// Takes the times from the target, so that a restart does not hide an old backup. A series that has lost pieces has no
+    /// times, because it can't be restored.
     pub fn resume(&self, latest: Option<&Series<'_>>) {
+        let latest = latest.filter(|series| series.is_whole(None));
         let mut values = self.values.lock();
         let points = || latest.into_iter().flat_map(Series::points).filter(|&at| !is_future(at));
         values.full = points().next().unwrap_or_default();

@@ -20,6 +20,9 @@ use crate::transfer::is_dash;
 /// How long a running follower repeats a request to S3. Then it logs and counts the failure, and begins again.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// How often a follower looks for missing pieces and for expired series.
+const LIST_INTERVAL: Duration = Duration::from_mins(10);
+
 /// Runs until a signal comes.
 ///
 /// # Errors
@@ -34,7 +37,14 @@ pub(super) fn run(args: &BackupArgs) -> Result<(), ClientError> {
     let mut target = Target::at(&args.file, RETRY_TIMEOUT, log)?;
     target.create()?;
     let FollowArgs { interval, full_every, keep, metrics, .. } = args.settings;
-    let settings = Settings { interval, full_every, keep, finishes: false, read_back_after: None };
+    let settings = Settings {
+        interval,
+        full_every,
+        keep,
+        list_every: LIST_INTERVAL,
+        finishes: false,
+        read_back_after: None,
+    };
     let follower = Arc::new(Follower::new(target, settings));
     // A failure ends the process here, so the requests are repeated as long as those of any command.
     let at_start = Target::at(&args.file, s3::RETRY_TIMEOUT, log)?;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use likewise_access::tokens::TokenHash;
 use likewise_archive::error::{ArchiveError, SourceFailure};
 use likewise_archive::parallel;
 use likewise_archive::series::Series;
@@ -32,6 +33,10 @@ impl HttpSource {
 impl Source for HttpSource {
     fn members(&self) -> Result<Members, ArchiveError> {
         pages::members(&self.client).map_err(failed)
+    }
+
+    fn token(&self) -> Option<TokenHash> {
+        self.client.token_hash()
     }
 
     fn page(&self, cursor: &str, is_storing: bool) -> Result<Page, ArchiveError> {

@@ -7,6 +7,7 @@ use std::path::Path;
 
 use likewise_access::is_token;
 use likewise_access::text::as_utf8;
+use likewise_access::tokens::{self, TokenHash};
 use ureq::http::{HeaderValue, Request, Response, header};
 use ureq::middleware::{Middleware, MiddlewareNext};
 use ureq::{Body, SendBody};
@@ -18,6 +19,9 @@ const VARIABLE: &str = "LIKEWISE_TOKEN";
 
 /// The largest token file, in bytes. A longer token would not fit into a header.
 const FILE_BYTES_MAX: u64 = 8 << 10;
+
+/// What precedes the token in the header.
+const SCHEME: &str = "Bearer ";
 
 /// The value of the `Authorization` header. It has no `Debug`, so that nothing can print it.
 #[derive(Clone)]
@@ -55,9 +59,14 @@ impl Token {
         // Some editors write a byte order mark.
         let text = text.trim_start_matches('\u{feff}');
         let token = Some(text.trim()).filter(|token| is_token(token))?;
-        let mut value = HeaderValue::try_from(format!("Bearer {token}")).ok()?;
+        let mut value = HeaderValue::try_from(format!("{SCHEME}{token}")).ok()?;
         value.set_sensitive(true);
         Some(Self(value))
+    }
+
+    /// The hash by which a node knows the token.
+    pub(crate) fn hash(&self) -> TokenHash {
+        tokens::hash(&self.0.as_bytes()[SCHEME.len()..])
     }
 
     /// The header as a line of a request.

@@ -156,10 +156,21 @@ fn a_target_without_a_restore_point_is_restored_only_on_request() {
 #[test]
 fn a_running_follower_notices_that_its_series_is_gone() {
     let site = Site::new();
-    let follower = site.follow(&["--keep", "50ms"]);
+    let follower = site.follow(&[]);
     site.save(&follower, &["like p ann"]);
     follower.wait_for_log("is complete", 1);
     std::fs::remove_file(&files(&site.series()[0])[0]).unwrap();
     follower.wait_for_log("is complete", 2);
     assert_eq!(users(&site.restored(&[]), "p", "like"), ["ann"]);
+}
+
+#[test]
+fn a_running_follower_notices_a_gap_in_its_next_listing() {
+    let site = Site::new();
+    let follower = site.follow(&["--keep", "1s", "--full-every", "1d"]);
+    site.save(&follower, &["like p ann"]);
+    site.save(&follower, &["like p bob"]);
+    std::fs::remove_file(&files(&site.series()[0])[1]).unwrap();
+    follower.wait_for_log("is complete", 2);
+    assert_eq!(users(&site.restored(&[]), "p", "like"), ["ann", "bob"]);
 }
