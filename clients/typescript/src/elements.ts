@@ -26,6 +26,9 @@ export interface LikeAttributes {
   "label-error"?: string;
   "label-refused"?: string;
   "label-login"?: string;
+  "label-waiting"?: string;
+  "label-saving"?: string;
+  "label-closed"?: string;
 }
 
 export interface LikeButtonAttributes extends LikeAttributes {

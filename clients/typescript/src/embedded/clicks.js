@@ -11,7 +11,7 @@ import { endOfRound, groupOf, isCleared, sortsAfter } from "./kind.js";
 import { Knowledge } from "./knowledge.js";
 
 /** How often a click is sent again with a newer `seen`. */
-export const RESENDS_MAX = 3;
+const RESENDS_MAX = 3;
 /** The likes that a client remembers, besides those with a click in progress. The least recently used one goes first. */
 const REMEMBERED_MAX = 10_000;
 

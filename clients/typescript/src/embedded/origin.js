@@ -51,6 +51,22 @@ export class PageConnection extends Connection {
     }
   }
 
+  /**
+   * Like `attempt`, but a response without these fields counts as no answer. A proxy can answer 200 with JSON of its own.
+   * @template T
+   * @param {string[]} fields
+   * @param {Request} request
+   * @returns {Promise<T>}
+   */
+  attemptWith(fields, request) {
+    const read = async (/** @type {Response} */ response) => {
+      const body = await response.json();
+      if (fields.every((field) => field in Object(body))) return body;
+      throw new Error("the response is not from a node");
+    };
+    return this.attempt(request, request.signal, { read });
+  }
+
   get #remedy() {
     return `if ${this.base} is not your node, set LikeButton.base to the node's URL`;
   }

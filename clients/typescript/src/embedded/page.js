@@ -1,4 +1,5 @@
 // The path that identifies the page: that of its canonical link, or that of its address if it has no such link.
+// Some routers keep their route after the # of the address. Such a route is a part of the path.
 import { logWarning } from "./errors.js";
 
 /** Not every browser has an event for `history.pushState`. A click looks at the page too, so only counts are this late. */
@@ -12,11 +13,33 @@ const pageFollowers = new Map();
 /** @type {ReturnType<typeof setInterval> | undefined} */
 let pageTimer;
 let hasWarnedOfLink = false;
-let hasWarnedOfRoute = false;
 
 export function pathOfPage() {
-  const href = document.querySelector("link[rel~=canonical]")?.getAttribute("href");
-  return (href ? pathOfLink(href) : null) ?? pathOf(location.href) ?? "";
+  const link = canonicalLink();
+  const path = pathOfDocument();
+  const route = routeOf(link ?? "") || routeOf(location.href);
+  // A router may give each route a link with a path of its own, such as /posts/bread for #/bread.
+  const isInLink = link !== null && `/${path}`.endsWith(route.slice(1));
+  return isInLink ? path : path + route;
+}
+
+/**
+ * Returns null for an invalid URL.
+ * @param {string} href
+ */
+export function pathOfLink(href) {
+  const path = pathWithQuery(href);
+  return path === null ? null : path + routeOf(href);
+}
+
+function canonicalLink() {
+  return document.querySelector("link[rel~=canonical]")?.getAttribute("href") || null;
+}
+
+/** The path of the page without its route. */
+function pathOfDocument() {
+  const link = canonicalLink();
+  return (link ? pathWithQuery(link) : null) ?? pathOf(location.href) ?? "";
 }
 
 /**
@@ -24,7 +47,7 @@ export function pathOfPage() {
  * links, because the address bar also has the parameters of trackers.
  * @param {string} href
  */
-export function pathOfLink(href) {
+function pathWithQuery(href) {
   const path = pathOf(href);
   const hasQuery = /^[^#]*\?[^#]/.test(href);
   if (path === null || !hasQuery) return path;
@@ -69,7 +92,7 @@ export function checkPage() {
 
 /** Whether the canonical link names another page than the address. A prefix such as /en, or .html, makes no difference. */
 function linksToOtherPage() {
-  const [linked, address] = [`/${pathOfPage()}`, `/${pathOf(location.href)}`];
+  const [linked, address] = [`/${pathOfDocument()}`, `/${pathOf(location.href)}`];
   if (linked.includes("?")) return false;
   return !address.replace(/\.html$/, "").endsWith(linked.replace(/\.html$/, ""));
 }
@@ -85,26 +108,15 @@ export function warnOfOtherLink() {
 }
 
 /**
- * Some routers keep their route after the # of the address. That part is not in the id, so all routes are one post.
- * @param {string | null} href the link that an element has in place of the page's address
+ * The route of an address in the form #/hello, or "" if it has none. Routes look like #/hello, #!hello or #posts/12, and lose their
+ * query, as a path does. An anchor such as #comments names a place within one page.
+ * @param {string} href
  */
-export function warnOfRoute(href) {
-  const fragment = /#(.*)/.exec(href ?? location.href)?.[1] ?? "";
-  if (hasWarnedOfRoute || !isRoute(fragment) || (href === null && linksToOtherPage())) return;
-  hasWarnedOfRoute = true;
-  logWarning(
-    `#${fragment} looks like a route, but the attribute page ignores everything after the #, so all routes share their likes; ` +
-      'let your router set the attribute post to an id for each route, such as post="blog/hello"',
-  );
-}
-
-/**
- * Routes look like #/hello, #!hello or #posts/12. An anchor such as #comments names a place within one page.
- * @param {string} fragment
- */
-function isRoute(fragment) {
-  const looksLikeRoute = /^!.|^[^=]*\//.test(fragment);
-  return looksLikeRoute && !document.getElementById(decodeIfValid(fragment));
+function routeOf(href) {
+  const fragment = /#([^?#]*)/.exec(href.trim())?.[1] ?? "";
+  const isRoute = /^!|^[^=]*\//.test(fragment) && !document.getElementById(decoded(fragment));
+  const route = decoded(fragment).replace(/^!?\/*|\/+$/g, "");
+  return isRoute && route ? `#/${route}` : "";
 }
 
 /** @param {string} text */

@@ -2,11 +2,10 @@
 /** @import { Written } from "../api.js" */
 /** @import { StoredClick } from "./outbox.js" */
 /** @import { Session } from "./session.js" */
-import { LikewiseError, isTemporary, pause } from "./connection.js";
-import { BUDGET_WAIT_MS_MAX } from "./errors.js";
+import { LikewiseError, pause } from "./connection.js";
+import { BUDGET_WAIT_MS_MAX, OVERRULED, isFromNode, isOutage } from "./errors.js";
 import { endOfRound, isCleared } from "./kind.js";
-import { announceClick, isStillStored, liveClicks, loadClick, removeClick, storeClick, storedKeys } from "./outbox.js";
-import { TokenError } from "./token.js";
+import { endClick, endOldClicks, isStillStored, liveClicks, loadClick, storeClick, storedKeys } from "./outbox.js";
 import { segment } from "./urls.js";
 import { createVisitor, dropVisitor } from "./visitor.js";
 
@@ -17,12 +16,15 @@ const REPLAY_MS_MAX = 30_000;
 const replayingSessions = new Set();
 
 /**
- * The request to the route of a like.
+ * Sends one request to the route of a like.
+ * @param {Session} session
  * @param {{ method: string, post: string, user: string, kind: string, seen?: number }} like
+ * @returns {Promise<Written>}
  */
-export function likeRequest({ method, post, user, kind, seen }) {
+export function attemptLike(session, { method, post, user, kind, seen }) {
   const path = `v1/posts/${segment(post)}/likes/${segment(user)}`;
-  return { method, path, query: { kind: kind === "like" ? null : kind, seen }, posts: [post], keepalive: seen !== undefined };
+  const query = { kind: kind === "like" ? null : kind, seen };
+  return session.attemptWith(["liked", "version"], { method, path, query, posts: [post], keepalive: seen !== undefined });
 }
 
 /**
@@ -37,6 +39,7 @@ export async function replayClicks(session, wait) {
   for (let failures = 0; waitingKeys().length; failures++) {
     await pause(Math.min(wait, BUDGET_WAIT_MS_MAX));
     wait = session.backoff(failures + 1, undefined, REPLAY_MS_MIN, REPLAY_MS_MAX);
+    endOldClicks();
     const keys = waitingKeys().sort();
     // Each round begins with another click, so that a click that keeps failing holds up no other.
     keys.push(...keys.splice(0, failures % keys.length));
@@ -44,7 +47,7 @@ export async function replayClicks(session, wait) {
       for (const key of keys) await replayClick(session, key);
     } catch (error) {
       // The user is logged out, or another user is logged in. The clicks wait for a later page.
-      if (!isTemporary(error)) break;
+      if (!isOutage(error)) break;
       wait = Math.max(wait, error.retryAfter);
     }
   }
@@ -64,13 +67,12 @@ async function replayClick(session, key) {
   if (!click || !user || liveClicks.has(key)) return;
   let outcome;
   try {
-    /** @type {Written} */
-    const written = await session.attempt(likeRequest({ ...click, user, method: click.liked ? "PUT" : "DELETE" }));
+    const written = await attemptLike(session, { ...click, user, method: click.liked ? "PUT" : "DELETE" });
     if (hasGuessedWrong(click, written) && isStillStored(key, click)) {
       const seen = click.liked ? endOfRound(written.version) : written.version;
       if (storeClick(key, { ...click, seen, isGuess: false })) return await replayClick(session, key);
     }
-    outcome = { written };
+    outcome = { written, error: written.liked === click.liked ? undefined : new Error(OVERRULED) };
   } catch (error) {
     if (error instanceof LikewiseError && error.type === "invalid-token" && session.isAnonymous) {
       dropVisitor(session.base, user);
@@ -79,12 +81,11 @@ async function replayClick(session, key) {
     if (maySucceedLater(error)) throw error;
     outcome = { error: /** @type {Error} */ (error) };
   }
-  removeClick(key, click);
-  announceClick({ key, ...outcome });
+  endClick(key, click, outcome);
 }
 
 /**
- * Only a guess gets a second `seen`. Any other click that has no effect has lost against a later click, or against a clear.
+ * Only a guess gets a second `seen`. Any other click that has no effect has lost against a change elsewhere, or against a clear.
  * @param {StoredClick} click
  * @param {Written} written
  */
@@ -92,8 +93,11 @@ function hasGuessedWrong({ isGuess, liked, seen }, written) {
   return isGuess && written.liked !== liked && !isCleared(written.version, seen);
 }
 
-/** @param {unknown} error */
+/**
+ * Only a node's refusal ends a click, and not even that one if a later page may have a better token.
+ * @param {unknown} error
+ */
 function maySucceedLater(error) {
-  const { status, isAboutToken } = Object(error);
-  return isTemporary(error) || error instanceof TokenError || status === 401 || Boolean(isAboutToken);
+  if (!(error instanceof LikewiseError)) return false;
+  return !isFromNode(error) || error.isTemporary || error.status === 401 || "isAboutToken" in error;
 }

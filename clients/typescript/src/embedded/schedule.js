@@ -39,6 +39,10 @@ export function onVisitorChange() {
   scheduleSubscriptions();
 }
 
+export function closeSubscriptions() {
+  for (const subscription of subscriptions) subscription.close();
+}
+
 /** Lets the subscriptions that had no usable token try again. */
 export function retryTokens() {
   for (const subscription of subscriptions) subscription.lacksToken = false;

@@ -3,7 +3,7 @@
 /** @import { Choice } from "./choice.js" */
 /** @import { Session } from "./session.js" */
 import { Deadline, LikewiseError, pause, withJitter } from "./connection.js";
-import { logMistake } from "./errors.js";
+import { isFromNode, logMistake } from "./errors.js";
 import { streamEvents } from "./events.js";
 import { selectorOf } from "./kind.js";
 import { PageConnection } from "./origin.js";
@@ -190,13 +190,9 @@ export class Subscription {
     };
     const wait = this.#nextStreamAt - performance.now();
     if (wait > 0) await pause(wait, signal);
-    const release = await takeTurn(signal);
-    try {
-      for await (const event of streamEvents(this.#connectionOf(session), { query, posts: query.post, signal, onBreak })) {
-        if (event.type === "count" && !signal.aborted) this.#onCount(event);
-      }
-    } finally {
-      release();
+    await takeTurn(signal);
+    for await (const event of streamEvents(this.#connectionOf(session), { query, posts: query.post, signal, onBreak })) {
+      if (event.type === "count" && !signal.aborted) this.#onCount(event);
     }
   }
 
@@ -245,7 +241,7 @@ export class Subscription {
    */
   #onFailure(session, user, error) {
     if (!(error instanceof LikewiseError)) return;
-    const mayBeFromSite = !(error instanceof TokenError) && !error.problem?.type.startsWith("/problems/");
+    const mayBeFromSite = !(error instanceof TokenError) && !isFromNode(error);
     if (this.#isFirstRead && session.isBaseGuessed && mayBeFromSite) return;
     const isRefused = !error.isTemporary || error.status === 429;
     const isAboutToken = error instanceof TokenError || (isDenial(error) && isRefused);
@@ -300,10 +296,7 @@ async function queryChoices(connection, choices, user, signal) {
   const answer = await connection.request(request);
   if (choices[0]?.session.user !== reader) return;
   const byPost = new Map(answer.posts.map((post) => [post.post, post]));
-  for (const choice of choices) {
-    const post = byPost.get(choice.post);
-    if (post) choice.onQuery(post, answer.kind ?? request.body.kind);
-  }
+  for (const choice of choices) choice.onQuery(byPost.get(choice.post), answer.kind ?? request.body.kind);
 }
 
 /**
@@ -326,19 +319,21 @@ function streamQuery(choices, user) {
 }
 
 /**
- * Waits until this window may open a stream. The result is a function to call once the stream is closed.
+ * Waits until this window may open a stream. The window keeps its turn until `signal` aborts.
  * @param {AbortSignal} signal
- * @returns {Promise<() => void>}
+ * @returns {Promise<void>}
  */
 function takeTurn(signal) {
   return new Promise((done) => {
-    if (!navigator.locks || signal.aborted) return done(() => {});
-    signal.addEventListener("abort", () => done(() => {}));
+    if (!navigator.locks || signal.aborted) return done();
+    const aborted = new Promise((release) => signal.addEventListener("abort", release));
+    void aborted.then(() => done());
     let isTaken = false;
     const take = () => {
-      if (isTaken || signal.aborted) return null;
+      if (isTaken) return null;
       isTaken = true;
-      return new Promise((release) => done(() => release(null)));
+      done();
+      return aborted;
     };
     for (let place = 0; place < SHARED_STREAMS_MAX; place++) {
       navigator.locks.request(`like-button ${place}`, { signal }, take).catch(() => {});

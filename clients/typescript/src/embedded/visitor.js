@@ -1,6 +1,7 @@
 // The anonymous visitor of this browser: one for each node, kept in localStorage.
 /** @import { Visitor } from "../api.js" */
 import { PageConnection } from "./origin.js";
+import { readItem, writeItem } from "./storage.js";
 
 const STORAGE_PREFIX = "likewise-visitor ";
 
@@ -65,7 +66,7 @@ export function onStorage({ key }) {
 async function requestVisitor(base, refused) {
   const body = refused && { seed: refused.seed };
   /** @type {Visitor} */
-  const { user, token, seed } = await new PageConnection(base).attempt({ method: "POST", path: "v1/visitors", body });
+  const { user, token, seed } = await new PageConnection(base).attemptWith(["user", "token"], { method: "POST", path: "v1/visitors", body });
   // Another tab may have been faster.
   const stored = loadVisitor(base);
   storeVisitor(base, stored && stored.token !== refused?.token ? stored : { user, token, seed });
@@ -76,13 +77,8 @@ async function requestVisitor(base, refused) {
  * @returns {Visitor | null}
  */
 function loadVisitor(base) {
-  try {
-    const { user, token, seed } = JSON.parse(localStorage.getItem(STORAGE_PREFIX + base) ?? "{}");
-    return typeof user === "string" && typeof token === "string" ? { user, token, seed } : null;
-  } catch {
-    // If the browser forbids storage, even reading throws.
-    return null;
-  }
+  const { user, token, seed } = readItem(STORAGE_PREFIX + base) ?? {};
+  return typeof user === "string" && typeof token === "string" ? { user, token, seed } : null;
 }
 
 /**
@@ -91,11 +87,7 @@ function loadVisitor(base) {
  */
 function storeVisitor(base, visitor) {
   visitors.set(base, visitor);
-  try {
-    if (visitor) localStorage.setItem(STORAGE_PREFIX + base, JSON.stringify(visitor));
-    else localStorage.removeItem(STORAGE_PREFIX + base);
-  } catch {
-    // The visitor lasts as long as the page.
-  }
+  // Without storage, the visitor lasts as long as the page.
+  writeItem(STORAGE_PREFIX + base, visitor);
   visitorEvents.dispatchEvent(new Event("change"));
 }

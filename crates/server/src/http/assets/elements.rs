@@ -47,6 +47,7 @@ modules! {
     "page.js"
     "post.js"
     "counts.js"
+    "storage.js"
     "visitor.js"
     "jwt.js"
     "token.js"
