@@ -1,5 +1,5 @@
 // Who is logged in, for the elements without the attribute `user`. Their page may be the same for all readers, so only the token
-// URL can tell.
+// URL can tell. Its answer also has the token with which the elements of a guest read their counts.
 /** @import { Grant } from "./token.js" */
 import { isTemporary, pause, withJitter } from "./connection.js";
 import { logMistake } from "./errors.js";
@@ -16,6 +16,8 @@ const LOGIN_RETRY_MS_MAX = 30_000;
 export class Login extends EventTarget {
   /** Null for a guest, and until the first answer. @type {string | null} */
   user = null;
+  /** Whether the last answer had a token for the elements without a user. */
+  hasReadToken = false;
   /** Whether the site has answered since the reader could last have logged in or out. */
   isKnown = false;
   /** Whether the counts still wait for the first answer, so that they are not read twice. */
@@ -31,10 +33,11 @@ export class Login extends EventTarget {
   constructor(url) {
     super();
     this.url = url;
+    UserToken.of(null).clear();
     // The requests of clicks notice a logout too.
     const onAnswer = (/** @type {Event} */ event) => {
       const { url: asked, grant } = /** @type {CustomEvent<{ url: string, grant: Grant }>} */ (event).detail;
-      if (asked === url) this.#learn(grant.user);
+      if (asked === url) this.#learn(grant);
     };
     tokenEvents.addEventListener("answer", onAnswer, { signal: this.#listening.signal });
   }
@@ -83,9 +86,12 @@ export class Login extends EventTarget {
     this.dispatchEvent(new Event("change"));
   }
 
-  /** @param {string | null} user */
-  #learn(user) {
-    Object.assign(this, { user, isKnown: true, isAwaited: false, isNews: true });
+  /** @param {Grant | null} grant null if the token URL is broken */
+  #learn(grant) {
+    const user = grant?.user ?? null;
+    if (user !== this.user) UserToken.of(null).clear();
+    if (grant?.readToken) UserToken.of(null).keep(this.url, grant);
+    Object.assign(this, { user, hasReadToken: Boolean(grant?.readToken), isKnown: true, isAwaited: false, isNews: true });
     // The elements ask for the token of that user, which its requester has yet to keep.
     setTimeout(() => {
       this.isNews = false;

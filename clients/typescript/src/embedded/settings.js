@@ -23,8 +23,8 @@ export function forgetLogin(onChange) {
  * @param {Token} own the element's own token
  */
 export function tokenSettings(base, own) {
-  const { token, tokenUrl } = pageSettings;
+  const { token, tokenUrl, login } = pageSettings;
   if (own !== null && own !== undefined) return { token: own };
-  if (base === folderOf(pageSettings.base)) return { token, url: tokenUrl };
+  if (base === folderOf(pageSettings.base)) return { token, url: tokenUrl, login };
   return { isWithheld: Boolean(token || tokenUrl) };
 }

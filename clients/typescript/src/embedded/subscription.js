@@ -183,15 +183,18 @@ export class Subscription {
   async #listen(session, signal) {
     const user = this.#streamedUser;
     const query = streamQuery([...this.#streamed], user);
+    const stream = new Deadline(signal);
     const onBreak = (/** @type {LikewiseError | undefined} */ error) => {
+      // The queries go on, and notice if the site opens a post.
+      if (session.isUnlisted(error, query.post)) return stream.abort();
       this.#nextStreamAt = performance.now() + withJitter(error?.retryAfter ?? 0);
       this.#endConnection();
       this.#onFailure(session, user, error);
     };
     const wait = this.#nextStreamAt - performance.now();
     if (wait > 0) await pause(wait, signal);
-    await takeTurn(signal);
-    for await (const event of streamEvents(this.#connectionOf(session), { query, posts: query.post, signal, onBreak })) {
+    await takeTurn(stream.signal);
+    for await (const event of streamEvents(this.#connectionOf(session), { query, posts: query.post, signal: stream.signal, onBreak })) {
       if (event.type === "count" && !signal.aborted) this.#onCount(event);
     }
   }
@@ -258,7 +261,7 @@ export class Subscription {
       if (this.#needsToken) return;
       this.#needsToken = true;
       this.#readAgain();
-    } else if (isRefused) {
+    } else if (isRefused && !(isAboutToken && session.mayGetToken)) {
       logMistake(isAboutToken && session.isTokenWithheld ? error.message : `can't read the counts: ${error.message}`);
     }
   }
