@@ -79,7 +79,7 @@ test("the attribute `href` gives the ids of the table that `likewise merge post 
     });
   }, table.map(({ address }) => address));
   deepEqual(table.map(({ address }, row) => ({ address, id: ids[row] })), table);
-  await logs(page, /looks like a route/, ...table.filter(({ id }) => id === null).map(() => /is not a URL/));
+  await logs(page, ...table.filter(({ id }) => id === null).map(() => /is not a URL/));
 });
 
 test("two blogs with a prefix each keep their counts apart, as in the recipe", async (t) => {
@@ -222,14 +222,13 @@ test("a visitor whose token was refused for a read can still like", async (t) =>
   await shows(page, "body", "[Like] 👍: 0 ❤️: 0 [🎉: 1]");
 });
 
-test("a click rolls back if the node gives no visitor", async (t) => {
+test("a first click outlasts a proxy that answers in place of the node's new visitor", async (t) => {
   const { proxy, site } = await start(t);
-  Object.assign(proxy, { faulty: /visitors/, faults: [404] });
+  Object.assign(proxy, { faulty: /visitors/, faults: [404, { status: 200, type: "application/json", body: "{}" }] });
   const page = await open(t, site);
   await click(page, "like-reactions", "👍");
-  await page.getByText("Not saved. Likes are unavailable.").waitFor();
-  await logs(page, /status 404/);
-  await shows(page, "like-reactions", "👍: 0 ❤️: 0 🎉: 0");
+  await waitForLikes(proxy.target, 1);
+  await shows(page, "like-reactions", "[👍: 1] ❤️: 0 🎉: 0");
 });
 
 test("a user without a token sees the public counts, and their own like once the token is set", async (t) => {

@@ -4,7 +4,7 @@ import { deepEqual, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, after } from "node:test";
 
-import { type Browser, type BrowserContext, type BrowserContextOptions, type Page, chromium } from "playwright-core";
+import { type Browser, type BrowserContext, type BrowserContextOptions, type LaunchOptions, type Page, chromium } from "playwright-core";
 
 import { eventually, serve } from "./nodes.js";
 
@@ -16,9 +16,16 @@ const errorsOf = new WeakMap<BrowserContext, string[]>();
 /** What the browser itself logs about a failed request. */
 const FAILED_REQUEST = /^Failed to load resource|^Access to fetch at .* has been blocked by CORS policy/;
 
+/** A script that shortens the waits between attempts. The timeouts of requests stay. */
+export const FAST_TIMERS = "{ const wait = setTimeout; globalThis.setTimeout = (call, ms) => wait(call, ms < 9000 ? ms / 10 : ms); }";
+
+export function launch(options?: LaunchOptions): Promise<Browser> {
+  return chromium.launch({ executablePath: process.env.CHROMIUM || "/usr/bin/chromium", ...options });
+}
+
 /** Opens a page in a profile of its own. The test fails if the page logs an unexpected error other than a failed request. */
 export async function open(t: TestContext, url: string, device?: BrowserContextOptions): Promise<Page> {
-  browser ??= chromium.launch({ executablePath: process.env.CHROMIUM || "/usr/bin/chromium" });
+  browser ??= launch();
   const viewport = { width: 640, height: 480 };
   const context = await (await browser).newContext({ viewport, reducedMotion: "reduce", ignoreHTTPSErrors: true, ...device });
   const errors: string[] = [];
@@ -50,6 +57,14 @@ export async function logs(page: Page, ...patterns: RegExp[]): Promise<void> {
   }
 }
 
+/** Records the event `like-error` in all pages that a profile loads from now on, as "post: message". */
+export async function recordErrors(context: BrowserContext): Promise<string[]> {
+  const errors: string[] = [];
+  await context.exposeFunction("noteError", (line: string) => errors.push(line));
+  await context.addInitScript('addEventListener("like-error", ({ detail }) => noteError(`${detail.post}: ${detail.message}`))');
+  return errors;
+}
+
 /** Serves a page of another origin that loads the node's script, under the policy of docs/reference/elements.md. */
 export function serveSite(t: TestContext, node: string, body: string): Promise<string> {
   const { origin } = new URL(node);
@@ -70,6 +85,13 @@ export function shows(page: Page, selector: string, expected: string): Promise<v
   const describe = (buttons: Element[]) =>
     buttons.map(({ ariaLabel, ariaPressed }) => (ariaPressed === "true" ? `[${ariaLabel}]` : ariaLabel)).join(" ");
   return eventually(async () => deepEqual(await page.locator(`${selector} button:visible`).evaluateAll(describe), expected));
+}
+
+/** Waits until just these buttons are faint, and tell screen readers that their post is closed. */
+export function looksClosed(page: Page, ...expected: boolean[]): Promise<void> {
+  const describe = (buttons: Element[]) => buttons.map((button) => [getComputedStyle(button).opacity, button.getAttribute("aria-description")]);
+  const looks = expected.map((isClosed) => (isClosed ? ["0.5", "Likes are closed"] : ["1", null]));
+  return eventually(async () => deepEqual(await page.locator("button:visible").evaluateAll(describe), looks));
 }
 
 export function click(page: Page, selector: string, name: string): Promise<void> {

@@ -96,3 +96,16 @@ test("a click during an outage looks unsaved, and arrives from another page", as
   await page.goto(site.pageWith(button("soup")));
   await eventually(async () => deepEqual(await site.likers("bread"), ["ann"]));
 });
+
+test("a click outlasts a proxy's 404 and a cleared storage", async (t) => {
+  const site = await startSite(t);
+  const page = await open(t, site.pageWith(button("bread")));
+  await shows(page, "0");
+  site.fail(404);
+  await click(page);
+  await shows(page, "[1?]");
+  await page.evaluate(() => localStorage.clear());
+  site.fail();
+  await shows(page, "[1]");
+  deepEqual(await site.likers("bread"), ["ann"]);
+});

@@ -9,7 +9,7 @@ export const LIFETIME_SECONDS = 3600;
 
 let issuedTokens = 0;
 
-export function jwtOf(sub: string, claims = {}, key = KEY): string {
+export function jwtOf(sub: string | undefined, claims = {}, key = KEY): string {
   const exp = Math.floor(Date.now() / 1000) + LIFETIME_SECONDS;
   const parts = [{ alg: "HS256" }, { sub, exp, jti: String(++issuedTokens), ...claims }];
   return sign(parts.map((part) => JSON.stringify(part)), key);

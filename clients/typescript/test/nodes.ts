@@ -99,8 +99,23 @@ export async function serve(t: TestContext, listener: RequestListener): Promise<
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** What a proxy does to a request: answer with a status (a redirect leads to the node), forward it and lose the response, or never answer. */
-export type Fault = number | "lose" | "hang";
+/**
+ * What a proxy does to a request: answer with a status (a redirect leads to the node), answer with a page of its own,
+ * forward it and lose the response, or never answer.
+ */
+export type Fault = number | { status: number; type: string; body: string } | "lose" | "hang";
+
+/** What proxies, firewalls and pages of maintenance answer in place of a node. */
+export const PROXY_ANSWERS = [
+  { status: 404, type: "text/plain", body: "404 page not found" },
+  { status: 403, type: "text/html", body: "<h1>Checking your browser</h1>" },
+  { status: 401, type: "application/json", body: '{ "message": "Unauthorized" }' },
+  { status: 410, type: "application/problem+json", body: '{ "type": "about:blank", "detail": "The service is gone" }' },
+  { status: 200, type: "text/html", body: "<h1>Back soon</h1>" },
+  { status: 200, type: "application/json", body: '{ "status": "maintenance" }' },
+  { status: 200, type: "application/json", body: "null" },
+  { status: 204, type: "text/plain", body: "" },
+];
 
 export interface Proxy {
   /** Has a path prefix. */
@@ -136,6 +151,9 @@ export async function startProxy(t: TestContext, target: string): Promise<Proxy>
     if (headers["content-type"] === "application/json" && !hasBody) return void outgoing.writeHead(400).end();
     const fault = method !== "OPTIONS" && proxy.faulty.test(line) ? proxy.faults.shift() : undefined;
     if (fault === "hang") return;
+    if (typeof fault === "object") {
+      return void outgoing.writeHead(fault.status, { "Access-Control-Allow-Origin": "*", "Content-Type": fault.type }).end(fault.body);
+    }
     if (typeof fault === "number") {
       if (fault >= 300 && fault < 400) outgoing.setHeader("Location", proxy.target + path);
       return void outgoing.writeHead(fault, { "Access-Control-Allow-Origin": "*" }).end();

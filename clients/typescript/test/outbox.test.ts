@@ -5,10 +5,11 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { test } from "node:test";
 
+import type { LikeButton } from "likewise/elements";
 import type { Page } from "playwright-core";
 
-import { click, logs, open, screenshots, shows } from "./browser.js";
-import { eventually } from "./nodes.js";
+import { FAST_TIMERS, click, logs, open, recordErrors, screenshots, shows } from "./browser.js";
+import { PROXY_ANSWERS, eventually } from "./nodes.js";
 import { startSite } from "./site.js";
 
 const button = (post: string, more = "") => `<like-button post="${post}" ${more}></like-button>`;
@@ -76,6 +77,7 @@ test("a click waits for its own user, and a refused click holds up no other", as
   site.user = "ann";
   await page.reload();
   await hasStored(page, 0);
+  await logs(page, /a click on "draft" was not saved/);
   deepEqual(await Promise.all(["a", "draft", "z"].map((post) => site.likers(post))), [["ann"], [], ["ann"]]);
 });
 
@@ -93,7 +95,7 @@ test("the first click of a guest arrives, although the guest had no id", async (
   await eventually(async () => equal((await site.likers("bread")).length, 1));
 });
 
-test("a click that can't be stored rolls back, and an old click is dropped", async (t) => {
+test("a click that can't be stored rolls back, and an old click ends with an event", async (t) => {
   const site = await startSite(t);
   const page = await open(t, site.pageWith(button("bread") + button("soup")));
   await hasCount(page);
@@ -102,17 +104,21 @@ test("a click that can't be stored rolls back, and an old click is dropped", asy
   await hasStored(page, 1);
   await page.evaluate("Storage.prototype.setItem = () => { throw new Error('full') }; 0");
   await click(page, "[post=bread]", "Like");
+  await page.locator("[post=bread][state=saving]").getByText("Saving. Keep this page open.").waitFor();
   await logs(page, /a click on "bread" was not saved/);
   await shows(page, "main", "Like [Like]");
   await page.goto("about:blank");
   site.fail();
   await page.clock.setSystemTime(Date.now() + 8 * 24 * 3_600_000);
-  await page.goto(site.pageWith(button("soup")));
+  const errors = await recordErrors(page.context());
+  await page.goto(site.pageWith(button("cake")));
   await hasStored(page, 0);
+  await eventually(() => deepEqual(errors, ["soup: the click has waited for 7 days"]));
+  await logs(page, /7 days/);
   deepEqual(await site.likers("soup"), []);
 });
 
-test("a click that has waited gives way to a later change, although its page is still open", async (t) => {
+test("a click that has waited gives way to a change elsewhere, and its open page says so", async (t) => {
   const site = await startSite(t);
   const page = await open(t, site.pageWith(button("bread")));
   await hasCount(page);
@@ -126,7 +132,8 @@ test("a click that has waited gives way to a later change, although its page is 
   await eventually(() => ok(attempts() > before));
   for (const method of ["PUT", "DELETE"]) await site.asAnn(method, "bread");
   site.fail();
-  await page.locator("like-button[state=idle]:not([liked])").waitFor();
+  await page.locator("like-button[state=error]:not([liked])").getByText("Not saved. Try again.").waitFor();
+  await logs(page, /the like has changed elsewhere/);
   deepEqual(await site.likers("bread"), []);
 });
 
@@ -141,4 +148,85 @@ test("a click outlasts a page of maintenance that asks for a long wait", async (
   await page.unrouteAll();
   await page.reload();
   await eventually(async () => deepEqual(await site.likers("bread"), ["ann"]));
+});
+
+test("a stored click outlasts whatever a proxy answers, on its own page and on the next one", async (t) => {
+  const site = await startSite(t);
+  const page = await open(t, "about:blank");
+  await page.addInitScript(FAST_TIMERS);
+  const writes = () => site.proxy.requests.filter((line) => line.startsWith("PUT")).length;
+  site.proxy.faulty = /^PUT/;
+  for (const [place, answer] of PROXY_ANSWERS.entries()) {
+    const post = `p${place}`;
+    await page.goto(site.pageWith(button(post)));
+    await hasCount(page);
+    site.fail(answer);
+    await click(page, "like-button", "Like");
+    await page.locator("like-button[state=waiting]").waitFor();
+    await page.goto(site.pageWith(button("soup")));
+    const before = writes();
+    await eventually(() => ok(writes() > before + 2, `no replay after ${JSON.stringify(answer)}`));
+    site.fail();
+    await eventually(async () => deepEqual(await site.likers(post), ["ann"]));
+  }
+});
+
+test("a click arrives although the site clears the storage, and no longer looks as if it outlived the page", async (t) => {
+  const site = await startSite(t);
+  const page = await open(t, site.pageWith(button("cake")));
+  await hasCount(page);
+  site.fail(502);
+  await click(page, "like-button", "Like");
+  await hasStored(page, 1);
+  // This page has no element for the first click.
+  await page.goto(site.pageWith(button("bread")));
+  await click(page, "like-button", "Like");
+  await page.locator("like-button[state=waiting]").waitFor();
+  await page.evaluate(() => localStorage.clear());
+  await page.locator("like-button[liked][state=saving]").getByText("Saving. Keep this page open.").waitFor();
+  site.fail();
+  await page.locator("like-button[liked][state=idle]").waitFor();
+  await eventually(async () => deepEqual([await site.likers("cake"), await site.likers("bread")], [["ann"], ["ann"]]));
+  await hasStored(page, 0);
+});
+
+test("a click that another tab has ended is not sent again, and its own tab shows the outcome", async (t) => {
+  const site = await startSite(t);
+  const page = await open(t, site.pageWith(button("bread") + button("soup")));
+  await hasCount(page);
+  await page.route("**/v1/**", (route) => route.abort());
+  site.proxy.cutStreams();
+  for (const method of ["PUT", "DELETE"]) await site.asAnn(method, "soup");
+  for (const post of ["bread", "soup"]) await click(page, `[post=${post}]`, "Like");
+  await hasStored(page, 2);
+  await (await page.context().newPage()).goto(site.pageWith(button("cake")));
+  await page.locator("[post=bread][state=idle]").waitFor();
+  await page.locator("[post=soup][state=error]:not([liked])").waitFor();
+  await logs(page, /"soup" was not saved: the like has changed/, /"soup" was not saved: the like has changed/);
+  deepEqual([await site.likers("bread"), await site.likers("soup")], [["ann"], []]);
+});
+
+test("clicks that wait for the site's login look as if they ended with the page, and all of them arrive", async (t) => {
+  const site = await startSite(t);
+  site.tokenStatus = 503;
+  const page = await open(t, site.pageWith(`${button("bread")}<like-reactions post="bread" kinds="👍 🎉"></like-reactions>`));
+  await click(page, "like-button", "Like");
+  for (const kind of ["👍", "🎉"]) await click(page, "like-reactions", kind);
+  await page.locator("like-button[state=saving]").getByText("Saving. Keep this page open.").waitFor();
+  site.tokenStatus = 200;
+  for (const kind of ["like", "👍", "🎉"]) await eventually(async () => deepEqual(await site.likers("bread", kind), ["ann"]));
+});
+
+test("the page hears of a refused click whose element has left", async (t) => {
+  const site = await startSite(t);
+  const page = await open(t, "about:blank");
+  const errors = await recordErrors(page.context());
+  await page.goto(site.pageWith(button("draft")));
+  await hasCount(page);
+  await page.locator("like-button").evaluate((element: LikeButton) => {
+    element.toggle();
+    element.remove();
+  });
+  await eventually(() => equal(errors.length, 1));
+  await logs(page, /a click on "draft" was not saved/);
 });

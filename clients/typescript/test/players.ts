@@ -69,21 +69,12 @@ function python(t: TestContext, mode: "threads" | "asyncio") {
 }
 
 /** What the functions below keep in their page. */
-declare const page: { element?: LikeReactions; report?: (result: Result) => void; own?: OwnLikes; post?: string };
+declare const page: { element?: LikeReactions; report?: (result: Result) => void; setItem?: Storage["setItem"]; own?: OwnLikes; post?: string };
 
 async function elements(t: TestContext, url: string): Promise<Player> {
   const tab = await open(t, await serveSite(t, url, ""));
   // The elements log each failure.
   await tab.evaluate(() => void (console.error = () => {}));
-  // An element gives up only a click that is not in its outbox.
-  await tab.evaluate(() => {
-    const send = fetch;
-    globalThis.fetch = async (...request) => {
-      const response = await send(...request);
-      if (response.status === 504 && response.url.includes("/likes/")) localStorage.clear();
-      return response;
-    };
-  });
   await tab.evaluate(() => void Object.assign(globalThis, { page: {} }));
   const show = (post: string) => {
     if (page.element?.getAttribute("post") === post) return;
@@ -91,11 +82,20 @@ async function elements(t: TestContext, url: string): Promise<Player> {
     page.element = document.createElement("like-reactions");
     const attributes = { post, user: "ann", kinds: "like vote:down vote:up" };
     for (const [name, value] of Object.entries(attributes)) page.element.setAttribute(name, value);
-    page.element.addEventListener("like-error", () => page.report?.("error"));
+    page.element.addEventListener("like-error", ({ detail: { message, liked } }) => {
+      // A package returns the state that has beaten a click, and an element reports that state as an error.
+      page.report?.(message === "the like has changed elsewhere" ? { liked } : "error");
+    });
     document.body.append(page.element);
   };
-  const click = ({ kind, liked }: { kind: string; liked: boolean }) =>
+  const click = ({ kind, liked, givesUp }: { kind: string; liked: boolean; givesUp: boolean }) =>
     new Promise<Result>((done) => {
+      // An element gives up only a click that it can't store.
+      page.setItem ??= Storage.prototype.setItem;
+      const refuse = () => {
+        throw new Error("the storage is full");
+      };
+      Storage.prototype.setItem = givesUp ? refuse : page.setItem;
       const element = page.element as LikeReactions;
       const isOtherChosen = kind !== "like" && element.chosen.some((other) => other !== kind);
       if (page.report && !liked && isOtherChosen) {
@@ -119,8 +119,8 @@ async function elements(t: TestContext, url: string): Promise<Player> {
       await tab.evaluate(show, post);
       await tab.waitForFunction(() => page.element?.counts.like !== undefined);
     },
-    call: (post, { call, kind = "like" }) => ({
-      result: tab.evaluate(show, post).then(() => tab.evaluate(click, { kind, liked: call === "like" })),
+    call: (post, { call, kind = "like", fault }) => ({
+      result: tab.evaluate(show, post).then(() => tab.evaluate(click, { kind, liked: call === "like", givesUp: fault === "give-up" })),
     }),
   };
 }

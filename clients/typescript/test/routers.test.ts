@@ -1,13 +1,13 @@
 // The attribute `page` on sites whose scripts change the address, the canonical link and the content without a reload.
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, ok } from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 
 import { Likewise } from "likewise";
 import type { LikeButton } from "likewise/elements";
 import type { Page } from "playwright-core";
 
-import { documentOf, logs, open } from "./browser.js";
+import { documentOf, launch, logs, open } from "./browser.js";
 import { eventually, serve, startNode } from "./nodes.js";
 
 const BUTTON = '<like-button page="blog/" user="ann"></like-button>';
@@ -99,27 +99,62 @@ test("a link that may be stale or wrong prints one line with the remedy, unless 
   equal(await clickAfter(page), "blog/two");
 });
 
-test("a route after the # keeps the id of the page, and prints one line with the remedy", async (t) => {
+test("each route after the # has an id of its own, whatever its spelling", async (t) => {
   const { page, visit } = await start(t);
-  for (const route of ["#/soup", "#!soup", "#!/soup", "#posts/12", "#/"]) {
-    await page.goto("about:blank");
-    await visit(BUTTON);
+  const paths = {
+    "#/soup": "one#/soup",
+    "#!soup": "one#/soup",
+    "#!/soup/": "one#/soup",
+    "#/soup?from=feed#comments": "one#/soup",
+    "#/caf%C3%A9": "one#/café",
+    "#posts/12": "one#/posts/12",
+    "#/": "one",
+  };
+  // All routes of a site often share one canonical link.
+  for (const link of ["", "/one"]) {
+    await visit(BUTTON, link);
     await page.getByRole("img", { name: "Likes:" }).waitFor();
-    for (const push of [route, `${route}/more`]) equal(await clickAfter(page, { push }), "blog/one");
-    await logs(page, new RegExp(`${route} looks like a route, .* set the attribute post`));
+    for (const [push, path] of Object.entries(paths)) equal(await clickAfter(page, { push }), `blog/${path}`);
   }
+  equal(await clickAfter(page, { push: "#/soup", link: "/one#!/bread" }), "blog/one#/bread");
+  equal(await clickAfter(page, { push: "/soup#/soup", link: "/soup" }), "blog/soup");
 });
 
-test("a route after the # is reported without a click, also in the link of a list", async (t) => {
-  const { page, visit } = await start(t);
-  await visit(`<script>history.replaceState(null, "", "#/bread")</script>${BUTTON}`);
-  await logs(page, /#\/bread looks like a route/);
-  await visit('<like-button page="blog/" href="/#/soup"></like-button>');
-  await logs(page, /#\/soup looks like a route/);
+test("the count follows a route after the #, and a list shows the count of each route", async (t) => {
+  const { likes, page, visit } = await start(t);
+  await likes.like("blog/one#/bread", "bob");
+  const hasCounts = (...counts: string[]) => eventually(async () => deepEqual(await page.locator("[part=count]").allTextContents(), counts));
+  await visit(BUTTON + ["#/bread", "/one#/soup"].map((href) => `<like-button page="blog/" href="${href}"></like-button>`).join(""));
+  await hasCounts("0", "1", "0");
+  await page.evaluate(() => (location.hash = "/bread"));
+  await hasCounts("1", "1", "0");
 });
 
-// `open` fails a test whose console has a line that the test has not expected.
-test("an anchor prints nothing, and neither does a route on a page that names its post", async (t) => {
+test("the Back button restores a page with a button, and its count is live again", async (t) => {
+  const node = await startNode(t, "--cors-origins", "*");
+  const site = await serve(t, (_, response) => {
+    const script = `<script type="module" src="${node.url}/like-button.js"></script>`;
+    response.end(documentOf(`<script>onpageshow = ({ persisted }) => (window.isRestored = persisted)</script>${script}${BUTTON}`));
+  });
+  const browser = await launch({ ignoreDefaultArgs: ["--disable-back-forward-cache"] });
+  t.after(() => browser.close());
+  const page = await browser.newPage();
+  // Playwright loses track of a page that the browser has restored.
+  const tools = await page.context().newCDPSession(page);
+  const run = async (expression: string) => (await tools.send("Runtime.evaluate", { expression, awaitPromise: true })).result.value;
+  for (const path of ["one", "two"]) {
+    await page.goto(`${site}/${path}`);
+    await eventually(async () => ok(await run("navigator.locks.query().then(({ held }) => held.length === 1)")));
+  }
+  await run("history.back()");
+  await eventually(async () => equal(await run("`${location.pathname} ${typeof isRestored}`"), "/one boolean"));
+  equal(await run("isRestored"), true);
+  await eventually(async () => ok(await run("navigator.locks.query().then(({ held }) => held.length === 1)")));
+  await new Likewise(node.url).like("blog/one", "bob");
+  await eventually(async () => equal(await run('document.querySelector("like-button").likes'), 1));
+});
+
+test("an anchor does not change the id, and neither does a route on a page that names its post", async (t) => {
   const { page, visit } = await start(t);
   await visit(`<h2 id="input/output">Input/output</h2>${BUTTON}`);
   await page.getByRole("img", { name: "Likes:" }).waitFor();

@@ -11,11 +11,16 @@ import { type Fault, serve, startNode, startProxy } from "./nodes.js";
 /** More requests than a page sends during an outage. */
 const REQUESTS_MAX = 10_000;
 
-/** The site allows every post but the drafts. Its node has `--jwt-posts`, and these further flags. */
-export async function startSite(t: TestContext, ...flags: string[]) {
+/** A site whose counts are public, and which gives guests no JWT. Its node has these further flags. */
+export function startSite(t: TestContext, ...flags: string[]) {
+  return startPrivateSite(t, "--public", "counts", ...flags).then((site) => Object.assign(site, { signsForGuests: false }));
+}
+
+/** The site allows every post, except that it hides drafts, and closes old posts. Its node has `--jwt-posts`, and these further flags. */
+export async function startPrivateSite(t: TestContext, ...flags: string[]) {
   const folder = mkdtempSync(join(tmpdir(), "likewise-site-"));
   t.after(() => rmSync(folder, { recursive: true }));
-  const access = ["--jwks-file", writeKeys(folder), "--jwt-posts", "--public", "counts", "--cors-origins", "*"];
+  const access = ["--jwks-file", writeKeys(folder), "--jwt-posts", "--cors-origins", "*"];
   const nodeFlags = [...access, "--visitor-work-per-minute=1h", ...flags];
   const proxy = await startProxy(t, (await startNode(t, ...nodeFlags)).url);
   proxy.faulty = /\/v1\//;
@@ -24,8 +29,11 @@ export async function startSite(t: TestContext, ...flags: string[]) {
     if (pathname === "/like-token") {
       const posts = searchParams.getAll("post");
       site.askedPosts.push(posts);
-      if (!site.user) return void response.writeHead(401).end();
-      return void response.end(JSON.stringify({ token: jwtOf(site.user, { posts: posts.filter((post) => !post.startsWith("draft")) }) }));
+      if (site.tokenStatus !== 200) return void response.writeHead(site.tokenStatus).end();
+      if (!site.user && !site.signsForGuests) return void response.writeHead(401).end();
+      const claims = { posts: posts.filter((post) => !/^(draft|old)/.test(post)), counts: posts.filter((post) => post.startsWith("old")) };
+      const jwt = jwtOf(site.user ?? undefined, claims);
+      return void response.end(JSON.stringify(site.user ? { token: jwt } : { token: null, guest: jwt }));
     }
     const script = `import { LikeButton } from "${proxy.url}/like-button.js"; LikeButton.tokenUrl = "/like-token";`;
     const head = '<meta charset="utf-8"><meta name="color-scheme" content="light dark"><meta name="viewport" content="width=device-width">';
@@ -37,6 +45,9 @@ export async function startSite(t: TestContext, ...flags: string[]) {
     proxy,
     /** Who is logged in. */
     user: "ann" as string | null,
+    signsForGuests: true,
+    /** Another status stands for an outage of the route for JWTs. */
+    tokenStatus: 200,
     /** The posts of each request for a JWT. */
     askedPosts: [] as string[][],
     pageWith: (html: string) => `${url}/?html=${encodeURIComponent(html)}`,

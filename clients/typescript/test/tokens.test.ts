@@ -13,7 +13,7 @@ import type { Page } from "playwright-core";
 
 import { click, documentOf, logs, open, shows } from "./browser.js";
 import { LIFETIME_SECONDS, jwtOf, sign, writeKeys } from "./jwt.js";
-import { serve, startNode, startProxy } from "./nodes.js";
+import { eventually, serve, startNode, startProxy } from "./nodes.js";
 
 const WRONG_KEY = Buffer.alloc(32, "wrong");
 const TOKEN_URL = 'LikeButton.tokenUrl = "/token";';
@@ -65,23 +65,24 @@ async function toggle(page: Page, selector: string) {
   await status.getByText("🎉").waitFor();
 }
 
-test("readers log in, change accounts and log out without a reload, with one token for each login", async (t) => {
+test("readers log in, change accounts and log out without a reload, with one request to the site for each change", async (t) => {
   const { site, visit } = await start(t);
   const page = await visit(TOKEN_URL, 'user=""');
   await shows(page, "#p", "🎉: 1");
-  equal(site.tokenRequests, 0);
+  equal(site.tokenRequests, 1);
   await logIn(page, "ann");
   await toggle(page, "#p");
   await toggle(page, "#q");
-  equal(site.tokenRequests, 1);
+  equal(site.tokenRequests, 2);
   await logIn(page, "bob-长");
   await toggle(page, "#p");
   await shows(page, "body", "[🎉: 3] 🎉: 1");
   await logIn(page, null);
   await shows(page, "body", "🎉: 3 🎉: 1");
+  await eventually(() => equal(site.tokenRequests, 4));
   await logIn(page, "ann");
   await shows(page, "body", "[🎉: 3] [🎉: 1]");
-  equal(site.tokenRequests, 3);
+  equal(site.tokenRequests, 5);
 });
 
 test("a token is renewed shortly before it expires, and once after the node has refused it", async (t) => {
@@ -123,6 +124,7 @@ test("the token of another user is not sent", async (t) => {
   const { site, visit } = await start(t);
   site.respond = (response) => response.end(jwtOf("bob"));
   const page = await visit(TOKEN_URL, 'user=""');
+  await shows(page, "#p", "🎉: 1");
   const sent: string[] = [];
   page.on("request", (request) => sent.push(request.headers().authorization));
   await logIn(page, "ann");
