@@ -90,7 +90,7 @@ export function shows(page: Page, selector: string, expected: string): Promise<v
 /** Waits until just these buttons are faint, and tell screen readers that their post is closed. */
 export function looksClosed(page: Page, ...expected: boolean[]): Promise<void> {
   const describe = (buttons: Element[]) => buttons.map((button) => [getComputedStyle(button).opacity, button.getAttribute("aria-description")]);
-  const looks = expected.map((isClosed) => (isClosed ? ["0.5", "Likes are closed"] : ["1", null]));
+  const looks = expected.map((isClosed) => (isClosed ? ["0.6", "Likes are closed"] : ["1", null]));
   return eventually(async () => deepEqual(await page.locator("button:visible").evaluateAll(describe), looks));
 }
 

@@ -65,6 +65,7 @@ modules! {
     "style.js"
     "still.js"
     "render.js"
+    "labels.js"
     "settings.js"
     "define.js"
     "element.js"
