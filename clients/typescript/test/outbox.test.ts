@@ -217,16 +217,19 @@ test("clicks that wait for the site's login look as if they ended with the page,
   for (const kind of ["like", "👍", "🎉"]) await eventually(async () => deepEqual(await site.likers("bread", kind), ["ann"]));
 });
 
-test("the page hears of a refused click whose element has left", async (t) => {
-  const site = await startSite(t);
-  const page = await open(t, "about:blank");
-  const errors = await recordErrors(page.context());
-  await page.goto(site.pageWith(button("draft")));
-  await hasCount(page);
-  await page.locator("like-button").evaluate((element: LikeButton) => {
-    element.toggle();
-    element.remove();
+for (const [reason, tokenStatus] of [["is refused", 200], ["has no user yet", 503]] as const) {
+  test(`the page hears of a click that ${reason}, and whose element has left`, async (t) => {
+    const site = await startSite(t);
+    site.tokenStatus = tokenStatus;
+    const page = await open(t, "about:blank");
+    const errors = await recordErrors(page.context());
+    await page.goto(site.pageWith(button("draft")));
+    await hasCount(page);
+    await page.locator("like-button").evaluate((element: LikeButton) => {
+      element.toggle();
+      element.remove();
+    });
+    await eventually(() => equal(errors.length, 1));
+    await logs(page, /a click on "draft" was not saved/);
   });
-  await eventually(() => equal(errors.length, 1));
-  await logs(page, /a click on "draft" was not saved/);
-});
+}
