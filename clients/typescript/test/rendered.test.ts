@@ -88,7 +88,7 @@ test("a site without a node and without LikeButton.base learns the remedy at a c
   const { page, asked } = await openBundled(t, BUTTON, 404);
   await readFirst({ page, asked });
   await page.evaluate(() => document.querySelector("like-button")?.toggle());
-  await logs(page, /was not saved: status 404; if .* is not your node, set LikeButton.base/);
+  await logs(page, /a click waits: status 404; if .* is not your node, set LikeButton.base/);
   await page.clock.fastForward(30_000);
   await logs(page, /can't read the counts: status 404; if .* is not your node, set LikeButton.base/);
 });
