@@ -58,7 +58,7 @@ pub enum Denial {
     Audience,
     /// The JWT lacks a required claim.
     #[error(
-        "the JWT has a missing or invalid claim; it needs exp, a number, and the user, a string or an integer, in sub or the claim of --jwt-user-claim"
+        "the JWT has a missing or invalid claim; it needs exp, a number, and the user, a string or an integer, in sub or the claim of --jwt-user-claim. The JWT of a guest needs the list `posts` instead of a user, and a node with --jwt-posts"
     )]
     Claims,
     /// The user of the JWT looks like an anonymous visitor.
@@ -87,6 +87,11 @@ pub enum Denial {
         /// The user of the like.
         user: String,
     },
+    /// The JWT of a guest is used for more than counts.
+    #[error(
+        "the JWT names no user, so it can only read counts; ask for counts without users, or send a JWT with the user in sub or the claim of --jwt-user-claim"
+    )]
+    Guest,
     /// A request without a token asks for more than counts.
     #[error(
         "without a token, this node shows only counts; send a token, or ask without users: a query without `user`, `among` and `newest`, or a stream with changes=false"
@@ -115,7 +120,7 @@ pub enum Denial {
     },
     /// A JWT is used for a post that its claim `posts` lacks.
     #[error(
-        "the JWT is not for post {post:?}; if this user may like that post, let the site put its id into the claim `posts`"
+        "the JWT is not for post {post:?}; if this user may like that post, let the site put its id into the claim `posts`. To show only its count, use the claim `counts`"
     )]
     NotInClaim {
         /// The post.
@@ -124,6 +129,11 @@ pub enum Denial {
     /// A JWT that is only for some posts is used to read about many.
     #[error("the JWT is only for the posts in its claim `posts`; ask for those posts by their ids")]
     LimitedToPosts,
+    /// An anonymous visitor reads about more than the posts that visitors can like, on a node with `--jwt-posts`.
+    #[error(
+        "anonymous visitors can read only the posts of --visitor-prefixes; ask for such posts by their ids"
+    )]
+    LimitedToPrefixes,
 }
 
 impl Denial {
@@ -173,9 +183,12 @@ impl Denial {
             Self::Audience => "audience",
             Self::Claims | Self::ReservedUser => "claims",
             Self::Permission(_) | Self::Export => "right",
-            Self::User { .. } => "user",
+            Self::User { .. } | Self::Guest => "user",
             Self::OthersHidden | Self::Private { .. } => "private",
-            Self::Post { .. } | Self::NotInClaim { .. } | Self::LimitedToPosts => "post",
+            Self::Post { .. }
+            | Self::NotInClaim { .. }
+            | Self::LimitedToPosts
+            | Self::LimitedToPrefixes => "post",
         }
     }
 }

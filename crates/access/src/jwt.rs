@@ -15,7 +15,7 @@ use serde_json::value::RawValue;
 
 use crate::denial::Denial;
 use crate::jwks::Keys;
-use crate::permission::JwtUser;
+use crate::permission::{Caller, ClaimedPosts, JwtUser};
 use crate::signature;
 use crate::verified::{Verified, VerifiedJwts};
 
@@ -42,7 +42,7 @@ pub struct ClaimRules {
     pub audience_claim: Option<String>,
     /// The claim with the user, if not `sub`.
     pub user_claim: Option<String>,
-    /// Whether a JWT is only for the posts in its claim `posts`.
+    /// Whether a JWT is only for the posts in its claims `posts` and `counts`. Such a JWT needs no user.
     pub limits_posts: bool,
 }
 
@@ -51,8 +51,8 @@ pub struct ClaimRules {
 type Claims = BTreeMap<String, Box<RawValue>>;
 
 impl ClaimRules {
-    /// Checks the audience and returns the user. The library checks times and issuer.
-    fn user(&self, claims: &Claims) -> Result<JwtUser, Denial> {
+    /// Checks the audience and returns the user or the guest. The library checks times and issuer.
+    fn caller(&self, claims: &Claims) -> Result<Caller, Denial> {
         let claim = |name: &str| {
             let text = claims.get(name).map_or("null", |claim| claim.get());
             serde_json::from_str::<Value>(text).map_err(|_| Denial::Claims)
@@ -67,14 +67,23 @@ impl ClaimRules {
         if !is_for_this_node {
             return Err(Denial::Audience);
         }
-        let id =
-            id_in(claim(self.user_claim.as_deref().unwrap_or("sub"))?).ok_or(Denial::Claims)?;
-        // A claim that is missing or malformed allows no post. The user can still read and remove their own likes.
-        let posts = self.limits_posts.then(|| match claim("posts") {
-            Ok(Value::Array(posts)) => posts.into_iter().filter_map(id_in).collect(),
-            _ => BTreeSet::new(),
-        });
-        Ok(JwtUser { id, posts: posts.map(Arc::new) })
+        let ids_in = |name: &str| match claim(name) {
+            Ok(Value::Array(ids)) => Some(BTreeSet::from_iter(ids.into_iter().filter_map(id_in))),
+            _ => None,
+        };
+        let with_closed =
+            |open| Arc::new(ClaimedPosts { open, closed: ids_in("counts").unwrap_or_default() });
+        match claim(self.user_claim.as_deref().unwrap_or("sub"))? {
+            // The issuer may sign JWTs without a user for other purposes, so only the claim `posts` makes a guest.
+            Value::Null if self.limits_posts => {
+                Ok(Caller::Guest(with_closed(ids_in("posts").ok_or(Denial::Claims)?)))
+            }
+            // A claim that is missing or malformed allows no post. The user can still read and remove their own likes.
+            user => Ok(Caller::User(JwtUser {
+                id: id_in(user).ok_or(Denial::Claims)?,
+                posts: self.limits_posts.then(|| with_closed(ids_in("posts").unwrap_or_default())),
+            })),
+        }
     }
 }
 
@@ -120,17 +129,17 @@ impl Verifier {
         Self { keys, rules: rules.clone(), validations, verified: VerifiedJwts::default() }
     }
 
-    /// Returns the user of a JWT.
-    pub(crate) fn user(&self, jwt: &str) -> Result<JwtUser, Denial> {
+    /// Returns the user or the guest who has this JWT.
+    pub(crate) fn caller(&self, jwt: &str) -> Result<Caller, Denial> {
         let now = get_current_timestamp();
-        self.verified.user(jwt, now, || {
+        self.verified.caller(jwt, now, || {
             let claims = self.verify(jwt)?;
             // The entry in the cache ends at `exp`, without the leeway. After that each request is verified again, so only
             // the library decides when a JWT has expired.
             let expiry = claims.get("exp").and_then(|claim| claim.get().parse::<f64>().ok());
             let expiry = expiry.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
             let valid = now..=expiry.unwrap_or_default().as_secs();
-            Ok(Verified { user: self.rules.user(&claims)?, valid })
+            Ok(Verified { caller: self.rules.caller(&claims)?, valid })
         })
     }
 

@@ -3,6 +3,7 @@
 //! ```text
 //! Authorization: Bearer TOKEN ──> in the tokens file?       ──> its permission: read, like, write or admin
 //!                                 JWT signed by a JWKS key? ──> its user: reads posts, writes their own likes
+//!                                 such a JWT without user?  ──> a guest: reads the counts of the JWT's posts
 //!                                 anonymous token?          ──> the same, but sees other users only if they are public
 //!                                 none of these             ──> 401
 //! no token                    ──> --public?                 ──> reads posts
@@ -180,7 +181,7 @@ impl Access {
     /// Whether there can be visitors without an account, whom only their address tells apart.
     #[must_use]
     pub const fn needs_addresses(&self) -> bool {
-        self.anonymous.is_some() || self.visitors.public.is_some()
+        self.anonymous.is_some() || self.visitors.public.is_some() || self.visitors.limits_posts
     }
 
     /// Whether access control is off.
@@ -253,7 +254,7 @@ pub fn caller(
     match (tokens.and_then(|tokens| tokens.find(token)), jwts) {
         (Some(caller), _) => Ok(caller),
         // A token without a dot can't be a JWT, so report it as an unknown token.
-        (None, Some(jwts)) if token.contains('.') => jwts.user(token).map(Caller::User),
+        (None, Some(jwts)) if token.contains('.') => jwts.caller(token),
         (None, _) => Err(Denial::Unknown),
     }
 }

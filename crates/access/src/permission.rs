@@ -55,6 +55,8 @@ pub enum Caller {
     },
     /// The user of a JWT.
     User(JwtUser),
+    /// A reader whose JWT names posts and no user, on a node with `--jwt-posts`. A guest reads only counts.
+    Guest(Arc<ClaimedPosts>),
     /// The user of an [anonymous](crate::anonymous) token, who has the permissions of a JWT.
     Anonymous(String),
     /// A client without a token, on a node with `--public`.
@@ -67,7 +69,16 @@ pub struct JwtUser {
     /// The id of the user.
     pub id: String,
     /// The posts that the site allows this user. `None` on a node without `--jwt-posts`.
-    pub posts: Option<Arc<BTreeSet<String>>>,
+    pub posts: Option<Arc<ClaimedPosts>>,
+}
+
+/// The posts that a site has put into a JWT.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct ClaimedPosts {
+    /// The claim `posts`. A user may like these posts, and list their likers.
+    pub(crate) open: BTreeSet<String>,
+    /// The claim `counts`. The JWT shows only the counts of these posts.
+    pub(crate) closed: BTreeSet<String>,
 }
 
 impl From<&str> for JwtUser {
@@ -136,14 +147,17 @@ impl Caller {
     pub fn user(&self) -> Option<&str> {
         match self {
             Self::User(JwtUser { id, .. }) | Self::Anonymous(id) => Some(id),
-            Self::Token { .. } | Self::Public => None,
+            Self::Token { .. } | Self::Guest(_) | Self::Public => None,
         }
     }
 
-    /// Whether the caller has a JWT that is limited to other posts. Without a post, whether the JWT is limited at all.
-    pub fn lacks_claim_for(&self, post: Option<&str>) -> bool {
-        let Self::User(JwtUser { posts: Some(posts), .. }) = self else { return false };
-        post.is_none_or(|post| !posts.contains(post))
+    /// The posts to which the caller's JWT is limited, if it has such a JWT.
+    pub(crate) fn claimed_posts(&self) -> Option<&ClaimedPosts> {
+        match self {
+            Self::User(user) => user.posts.as_deref(),
+            Self::Guest(posts) => Some(posts),
+            Self::Token { .. } | Self::Anonymous(_) | Self::Public => None,
+        }
     }
 
     /// Whether the caller has no token from the tokens file.
@@ -157,6 +171,7 @@ impl Caller {
             Self::Token { name, .. } if name.is_empty() => "(unnamed)",
             Self::Token { name, .. } => name,
             Self::User(_) => "(JWT)",
+            Self::Guest(_) => "(guest)",
             Self::Anonymous(_) => "(anonymous)",
             Self::Public => "(none)",
         }
@@ -198,6 +213,7 @@ mod tests {
             (token(Permission::Admin), &[]),
             (Caller::User("ann".into()), &[Read, Export, Write, Admin]),
             (Caller::Anonymous("anon:a".to_owned()), &[Read, Export, Write, Admin]),
+            (Caller::Guest(Arc::default()), &all[2..]),
             (Caller::Public, &all[2..]),
         ] {
             let denied: Vec<_> =

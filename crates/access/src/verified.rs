@@ -13,7 +13,7 @@ use std::ops::RangeInclusive;
 use parking_lot::RwLock;
 use sha2::{Digest, Sha256};
 
-use crate::permission::JwtUser;
+use crate::permission::Caller;
 
 /// The size of all entries together. The protected part has three quarters of it.
 const BYTES_MAX: usize = 16 << 20;
@@ -21,7 +21,7 @@ const BYTES_MAX: usize = 16 << 20;
 /// An estimate of the memory of an entry without the id of its user.
 const ENTRY_BYTES: usize = 140;
 
-/// The same for each post of the claim `posts`, without the post's id.
+/// The same for each post of the claims `posts` and `counts`, without the post's id.
 const POST_BYTES: usize = 56;
 
 /// How long an entry lasts at most, so that abandoned JWTs with a distant expiry don't keep the protected part.
@@ -51,15 +51,17 @@ struct CachePart {
 
 /// What a valid JWT says.
 pub(crate) struct Verified {
-    pub(crate) user: JwtUser,
+    pub(crate) caller: Caller,
     /// From the verification to the expiry, in seconds since 1970. After the clock is set back, a JWT may not be valid yet.
     pub(crate) valid: RangeInclusive<u64>,
 }
 
 impl Verified {
     fn bytes(&self) -> usize {
-        let posts = self.user.posts.iter().flat_map(|posts| posts.iter());
-        ENTRY_BYTES + self.user.id.len() + posts.map(|post| POST_BYTES + post.len()).sum::<usize>()
+        let claimed = self.caller.claimed_posts().into_iter();
+        let posts = claimed.flat_map(|posts| posts.open.iter().chain(&posts.closed));
+        let user = self.caller.user().unwrap_or_default();
+        ENTRY_BYTES + user.len() + posts.map(|post| POST_BYTES + post.len()).sum::<usize>()
     }
 }
 
@@ -76,28 +78,28 @@ impl VerifiedJwts {
         Self(RwLock::new(Parts { protected, overflow, swept_at: 0 }))
     }
 
-    /// Returns the user of a JWT. Calls `verify` unless the JWT is known to be valid at the time `now`.
-    pub(crate) fn user<E>(
+    /// Returns the caller who has a JWT. Calls `verify` unless the JWT is known to be valid at the time `now`.
+    pub(crate) fn caller<E>(
         &self,
         jwt: &str,
         now: u64,
         verify: impl FnOnce() -> Result<Verified, E>,
-    ) -> Result<JwtUser, E> {
+    ) -> Result<Caller, E> {
         let hash = Sha256::digest(jwt).into();
-        if let Some(user) = self.0.read().user(&hash, now) {
-            return Ok(user.clone());
+        if let Some(caller) = self.0.read().caller(&hash, now) {
+            return Ok(caller.clone());
         }
-        let Verified { user, valid } = verify()?;
+        let Verified { caller, valid } = verify()?;
         let valid = *valid.start()..=(now + ENTRY_SECONDS_MAX).min(*valid.end());
-        self.0.write().insert(hash, Verified { user: user.clone(), valid }, now);
-        Ok(user)
+        self.0.write().insert(hash, Verified { caller: caller.clone(), valid }, now);
+        Ok(caller)
     }
 }
 
 impl Parts {
-    fn user(&self, hash: &Hash, now: u64) -> Option<&JwtUser> {
+    fn caller(&self, hash: &Hash, now: u64) -> Option<&Caller> {
         let known = self.protected.entries.get(hash).or_else(|| self.overflow.entries.get(hash))?;
-        known.valid.contains(&now).then_some(&known.user)
+        known.valid.contains(&now).then_some(&known.caller)
     }
 
     fn insert(&mut self, hash: Hash, verified: Verified, now: u64) {
@@ -144,11 +146,11 @@ mod tests {
     /// Uses a JWT that is valid from second 10 to second 20, and returns whether it had to be verified.
     fn is_verified(cache: &VerifiedJwts, jwt: &str, now: u64) -> bool {
         let mut is_verified = false;
-        let user = cache.user(jwt, now, || {
+        let user = cache.caller(jwt, now, || {
             is_verified = true;
-            Ok::<_, ()>(Verified { user: jwt.into(), valid: 10..=20 })
+            Ok::<_, ()>(Verified { caller: Caller::User(jwt.into()), valid: 10..=20 })
         });
-        assert_eq!(user, Ok(jwt.into()));
+        assert_eq!(user, Ok(Caller::User(jwt.into())));
         is_verified
     }
 
@@ -163,7 +165,7 @@ mod tests {
     #[test]
     fn a_refusal_is_not_remembered() {
         let cache = VerifiedJwts::default();
-        assert_eq!(cache.user("a", 10, || Err("not yet valid")), Err("not yet valid"));
+        assert_eq!(cache.caller("a", 10, || Err("not yet valid")), Err("not yet valid"));
         assert!(is_verified(&cache, "a", 10));
     }
 
@@ -175,11 +177,14 @@ mod tests {
         let mut verifications = 0;
         for number in 0..jwts * uses {
             let jwt = format!("{name}-{}", number / uses);
-            let user = cache.user(&jwt, now, || {
+            let user = cache.caller(&jwt, now, || {
                 verifications += 1;
-                Ok::<_, ()>(Verified { user: jwt.as_str().into(), valid: now..=u64::MAX })
+                Ok::<_, ()>(Verified {
+                    caller: Caller::User(jwt.as_str().into()),
+                    valid: now..=u64::MAX,
+                })
             });
-            assert_eq!(user, Ok(jwt.as_str().into()));
+            assert_eq!(user, Ok(Caller::User(jwt.as_str().into())));
         }
         verifications
     }

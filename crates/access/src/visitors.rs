@@ -6,9 +6,13 @@
 //! | visitor | counts | own likes | likes of other users, unless the kind is private |
 //! |---|---|---|---|
 //! | with a JWT | yes | yes | yes |
-//! | with a JWT whose claim `posts` lacks the post | with `--public` | yes | with `--public likers` |
+//! | with a guest's JWT | yes | has none | with `--public likers` |
 //! | anonymous | yes | yes | with `--public likers` |
 //! | without a token | with `--public` | has none | with `--public likers` |
+//!
+//! With `--jwt-posts`, that holds only for the posts in a JWT's claim `posts`, and for an anonymous visitor only within
+//! `--visitor-prefixes`. Of other posts, visitors see their own likes, what `--public` shows, and the counts of the posts in
+//! the claim `counts`.
 
 use likewise_state::id::{Kinds, PostId};
 
@@ -47,6 +51,8 @@ pub struct VisitorRules {
     pub private: PrivateKinds,
     /// The id of a post that a visitor likes must begin with one of these, unless there are none.
     pub prefixes: Vec<String>,
+    /// Whether the site decides which posts a visitor may see, as `--jwt-posts` says.
+    pub limits_posts: bool,
 }
 
 impl PublicReads {
@@ -82,6 +88,7 @@ impl VisitorRules {
             (Caller::Token { .. }, _) | (_, Disclosure::Counts) => false,
             (_, Disclosure::User(user)) if caller.user() == Some(user) => false,
             (Caller::Public, _) if !are_likers_public => return Err(Denial::NotPublic),
+            (Caller::Guest(_), _) if !are_likers_public => return Err(Denial::Guest),
             // Anyone can get an anonymous token, so it must not reveal more about other users than no token does.
             (Caller::Anonymous(_), _) if !are_likers_public => return Err(Denial::OthersHidden),
             (_, Disclosure::LikersByKind) => self.private.has_all(kinds),
@@ -90,8 +97,18 @@ impl VisitorRules {
         if is_private { Err(Denial::Private { kinds: kinds.as_str().to_owned() }) } else { Ok(()) }
     }
 
-    /// Checks what [`Self::check_read`] leaves out: whether the caller's JWT is for the post. `post` is `None` for a read of
-    /// many posts. Of other posts, a JWT shows its user's own likes, and what no token shows.
+    /// Whether [`Self::check_claim`] can deny anything to this caller.
+    #[must_use]
+    pub fn limits(&self, caller: &Caller) -> bool {
+        match caller {
+            // Anyone can get an anonymous token, so it must not reveal the posts that the site keeps from its guests.
+            Caller::Anonymous(_) => self.limits_posts && !self.prefixes.is_empty(),
+            _ => caller.claimed_posts().is_some(),
+        }
+    }
+
+    /// Checks what [`Self::check_read`] leaves out: whether the caller's token is for the post. `post` is `None` for a read
+    /// of many posts. Of other posts, a token shows its user's own likes, and what no token shows.
     ///
     /// # Errors
     /// If the answer would reveal more.
@@ -106,11 +123,18 @@ impl VisitorRules {
             Disclosure::Counts => self.public.is_some(),
             _ => self.public == Some(PublicReads::Likers),
         };
-        if is_shown || !caller.lacks_claim_for(post) {
+        if is_shown || !self.limits(caller) {
             return Ok(());
         }
-        Err(post
-            .map_or(Denial::LimitedToPosts, |post| Denial::NotInClaim { post: post.to_owned() }))
+        let is_count = disclosure == Disclosure::Counts;
+        match (caller.claimed_posts(), post) {
+            (Some(claimed), Some(post)) if claimed.open.contains(post) => Ok(()),
+            (Some(claimed), Some(post)) if is_count && claimed.closed.contains(post) => Ok(()),
+            (Some(_), Some(post)) => Err(Denial::NotInClaim { post: post.to_owned() }),
+            (Some(_), None) => Err(Denial::LimitedToPosts),
+            (None, Some(post)) if self.has_allowed_prefix(post) => Ok(()),
+            (None, _) => Err(Denial::LimitedToPrefixes),
+        }
     }
 
     /// Checks that a caller who may write likes may add one to this post.
@@ -119,14 +143,16 @@ impl VisitorRules {
     /// If the caller is a visitor, and the post has none of the prefixes, or the caller's JWT is for other posts.
     pub fn check_post(&self, caller: &Caller, post: PostId<'_>) -> Result<(), Denial> {
         let post = post.as_str();
-        let has_prefix = |prefix: &String| post.starts_with(prefix);
-        if caller.is_visitor() && !self.prefixes.is_empty() && !self.prefixes.iter().any(has_prefix)
-        {
+        if caller.is_visitor() && !self.has_allowed_prefix(post) {
             return Err(Denial::Post { post: post.to_owned() });
         }
-        if caller.lacks_claim_for(Some(post)) {
+        if caller.claimed_posts().is_some_and(|claimed| !claimed.open.contains(post)) {
             return Err(Denial::NotInClaim { post: post.to_owned() });
         }
         Ok(())
+    }
+
+    fn has_allowed_prefix(&self, post: &str) -> bool {
+        self.prefixes.is_empty() || self.prefixes.iter().any(|prefix| post.starts_with(prefix))
     }
 }

@@ -221,7 +221,8 @@ pub struct Settings {
     pub jwt_user_claim: Option<String>,
 
     /// Let a JWT like only the posts whose ids are in its claim `posts`. Of other posts, the JWT then shows only its
-    /// user's likes, and what --public shows
+    /// user's likes, the counts of the posts in its claim `counts`, and what --public shows. A JWT with `posts` and without
+    /// a user is for a guest, and reads only counts
     #[arg(
         long,
         env = "LIKEWISE_JWT_POSTS",

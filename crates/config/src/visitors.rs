@@ -18,6 +18,7 @@ pub(super) fn rules(settings: &Settings) -> Result<VisitorRules, ConfigError> {
             .ok_or_else(|| invalid("public", value, "use counts or likers"))
     };
     Ok(VisitorRules {
+        limits_posts: settings.jwt_posts == Some(true),
         public: settings.public.as_ref().map(level).transpose()?,
         private: list("private-kinds", settings.private_kinds.as_deref(), PrivateKinds::new)?,
         prefixes: prefixes(settings.visitor_prefixes.as_deref())?,

@@ -1,7 +1,7 @@
 //! Budgets, which keep one client from using up what all clients need. Both ports share them.
 //!
-//! A *visitor* is the user of a JWT, or all clients of one address that have an anonymous token or none. Anyone can become
-//! one, so visitors get only a part of the node:
+//! A *visitor* is the user of a JWT, or all clients of one address that have a guest's JWT, an anonymous token or
+//! none. Anyone can become one, so visitors get only a part of the node:
 //!
 //! | module | bounds |
 //! |---|---|
@@ -60,8 +60,10 @@ impl Budgets {
         match caller {
             Caller::Token { .. } => None,
             Caller::User(user) => Some(self.visitor_of(Owner::User(&user.id))),
-            // With an account for each anonymous id, a client could collect ids and add up their budgets.
-            Caller::Anonymous(_) | Caller::Public => Some(self.visitor_at(client)),
+            // Anyone gets such tokens. With an account for each, a client could collect tokens and add up their budgets.
+            Caller::Guest(_) | Caller::Anonymous(_) | Caller::Public => {
+                Some(self.visitor_at(client))
+            }
         }
     }
 

@@ -17,16 +17,16 @@ fn verifier() -> Verifier {
     Verifier::new(keys(JWKS), Some(ISSUER), Some("likewise"))
 }
 
-fn ann() -> Result<JwtUser, Denial> {
-    Ok("ann".into())
+fn ann() -> Result<Caller, Denial> {
+    Ok(Caller::User("ann".into()))
 }
 
 #[test]
 fn jwts_of_another_implementation_are_accepted() {
     for algorithm in ["HS256", "RS256", "ES256", "EdDSA", "Ed25519"] {
-        assert_eq!(verifier().user(&golden(algorithm)), ann(), "{algorithm}");
+        assert_eq!(verifier().caller(&golden(algorithm)), ann(), "{algorithm}");
     }
-    assert_eq!(verifier().user(&signed(&claims("ann"))), ann());
+    assert_eq!(verifier().caller(&signed(&claims("ann"))), ann());
 }
 
 #[test]
@@ -40,15 +40,15 @@ fn a_jwt_must_use_the_algorithm_of_its_key() {
         ("confused_n", Denial::Signature),
         ("crit", Denial::JwtMalformed),
     ] {
-        assert_eq!(verifier().user(&golden(name)), Err(denial), "{name}");
+        assert_eq!(verifier().caller(&golden(name)), Err(denial), "{name}");
     }
     // The same holds if there is only the RSA key and the JWT has no key id.
     let set: Value = serde_json::from_str(JWKS).unwrap();
     let only_rsa = json!({ "keys": [set["keys"][1]] }).to_string();
     let verifier = Verifier::new(keys(&only_rsa), None, Some("likewise"));
-    assert_eq!(verifier.user(&golden("RS256")), ann());
+    assert_eq!(verifier.caller(&golden("RS256")), ann());
     for name in ["confused_pem", "confused_n", "HS256", "EdDSA"] {
-        assert_eq!(verifier.user(&golden(name)), Err(Denial::Key), "{name}");
+        assert_eq!(verifier.caller(&golden(name)), Err(Denial::Key), "{name}");
     }
 }
 
@@ -60,14 +60,14 @@ fn a_changed_header_makes_the_signature_invalid() {
     let header = String::from_utf8(URL_SAFE_NO_PAD.decode(header).unwrap()).unwrap();
     for (from, to) in [("Ed25519", "EdDSA"), ("JWT", "JWS")] {
         let header = URL_SAFE_NO_PAD.encode(header.replace(from, to));
-        assert_eq!(verifier().user(&format!("{header}.{rest}")), Err(Denial::Signature), "{to}");
+        assert_eq!(verifier().caller(&format!("{header}.{rest}")), Err(Denial::Signature), "{to}");
     }
 }
 
 #[test]
 fn a_jwt_is_accepted_within_its_validity_period_and_the_leeway() {
     let leeway = i64::try_from(LEEWAY.as_secs()).unwrap();
-    let at = |name, time: i64| verifier().user(&signed(&but(claims("ann"), name, json!(time))));
+    let at = |name, time: i64| verifier().caller(&signed(&but(claims("ann"), name, json!(time))));
     assert_eq!(at("exp", now() - leeway + 20), ann());
     assert_eq!(at("exp", now() - leeway - 2), Err(Denial::Expired));
     assert_eq!(at("exp", 0), Err(Denial::Expired));
@@ -98,17 +98,17 @@ fn required_claims_must_be_present_and_valid() {
         ("aud", json!([]), Denial::Audience),
     ] {
         let jwt = signed(&but(claims("ann"), name, value.clone()));
-        assert_eq!(verifier().user(&jwt), Err(denial), "{name} {value}");
+        assert_eq!(verifier().caller(&jwt), Err(denial), "{name} {value}");
     }
     let both = but(claims("ann"), "aud", json!(["others", "likewise"]));
-    assert_eq!(verifier().user(&signed(&both)), ann());
+    assert_eq!(verifier().caller(&signed(&both)), ann());
 }
 
 #[test]
 fn other_claims_may_hold_any_json() {
     for other in [r#""\ud83d""#.to_owned(), "9".repeat(400)] {
         let claims = claims("ann").to_string().replacen('{', &format!(r#"{{"name":{other},"#), 1);
-        assert_eq!(verifier().user(&signed(&claims)), ann());
+        assert_eq!(verifier().caller(&signed(&claims)), ann());
     }
 }
 
@@ -116,7 +116,7 @@ fn other_claims_may_hold_any_json() {
 fn an_integer_is_the_user_with_these_digits() {
     for id in [json!(0), json!(-7), json!(u64::MAX)] {
         let jwt = signed(&but(claims("ann"), "sub", id.clone()));
-        assert_eq!(verifier().user(&jwt), Ok(id.to_string().as_str().into()));
+        assert_eq!(verifier().caller(&jwt), Ok(Caller::User(id.to_string().as_str().into())));
     }
 }
 
@@ -129,7 +129,7 @@ fn configured_claims_replace_sub_and_aud() {
         user_claim: Some("https://shop.example/id".to_owned()),
         limits_posts: false,
     };
-    let user = |claims| Verifier::with_rules(keys(JWKS), &rules).user(&signed(&claims));
+    let user = |claims| Verifier::with_rules(keys(JWKS), &rules).caller(&signed(&claims));
     let own = json!({ "exp": now() + 600, "client_id": "app", "https://shop.example/id": "ann" });
     assert_eq!(user(own.clone()), ann());
     assert_eq!(user(but(own, "aud", json!("account"))), ann());
@@ -138,12 +138,31 @@ fn configured_claims_replace_sub_and_aud() {
 }
 
 #[test]
+fn a_guest_needs_the_setting_and_a_list_of_posts() {
+    let caller = |limits_posts, claims: Value| {
+        let rules = ClaimRules { limits_posts, ..ClaimRules::default() };
+        let jwt = signed(&but(claims, "exp", json!(now() + 600)));
+        Verifier::with_rules(keys(JWKS), &rules).caller(&jwt)
+    };
+    let one = |id: &str| BTreeSet::from([id.to_owned()]);
+    let guest = Caller::Guest(Arc::new(ClaimedPosts { open: one("a"), closed: one("7") }));
+    let without_user = json!({ "posts": ["a"], "counts": [7] });
+    for claims in [without_user, json!({ "sub": null, "posts": ["a"], "counts": [7] })] {
+        assert_eq!(caller(true, claims.clone()), Ok(guest.clone()));
+        assert_eq!(caller(false, claims), Err(Denial::Claims));
+    }
+    for claims in [json!({}), json!({ "posts": "a" }), json!({ "sub": 1.5, "posts": ["a"] })] {
+        assert_eq!(caller(true, claims), Err(Denial::Claims));
+    }
+}
+
+#[test]
 fn without_settings_any_issuer_is_accepted_but_no_audience() {
     let verifier = Verifier::new(keys(JWKS), None, None);
     let unmarked = but(but(claims("ann"), "aud", Value::Null), "iss", Value::Null);
-    assert_eq!(verifier.user(&signed(&unmarked)), ann());
-    assert_eq!(verifier.user(&signed(&but(unmarked, "iss", json!("x")))), ann());
-    assert_eq!(verifier.user(&signed(&claims("ann"))), Err(Denial::Audience));
+    assert_eq!(verifier.caller(&signed(&unmarked)), ann());
+    assert_eq!(verifier.caller(&signed(&but(unmarked, "iss", json!("x")))), ann());
+    assert_eq!(verifier.caller(&signed(&claims("ann"))), Err(Denial::Audience));
 }
 
 #[test]
@@ -153,20 +172,20 @@ fn any_change_invalidates_the_signature() {
     let other = signed(&claims("bob"));
     let other: Vec<&str> = other.split('.').collect();
     let mixed = [parts[0], other[1], parts[2]].join(".");
-    assert_eq!(verifier().user(&mixed), Err(Denial::Signature));
+    assert_eq!(verifier().caller(&mixed), Err(Denial::Signature));
     let bare = format!("{}.{}.", parts[0], parts[1]);
-    assert_eq!(verifier().user(&bare), Err(Denial::Signature));
+    assert_eq!(verifier().caller(&bare), Err(Denial::Signature));
     let header = json!({ "alg": "HS256", "kid": "h" });
     let forged = signed_by(b"another secret of 32 bytes......", &header, &claims("ann"));
-    assert_eq!(verifier().user(&forged), Err(Denial::Signature));
+    assert_eq!(verifier().caller(&forged), Err(Denial::Signature));
     // An invalid signature hides all other errors.
     let old = but(claims("ann"), "exp", json!(0));
-    assert_eq!(verifier().user(&signed_by(b"x", &header, &old)), Err(Denial::Signature));
+    assert_eq!(verifier().caller(&signed_by(b"x", &header, &old)), Err(Denial::Signature));
 }
 
 #[test]
 fn a_jwt_without_a_key_id_is_tried_with_all_keys() {
-    let by = |header| verifier().user(&signed_by(SECRET, &header, &claims("ann")));
+    let by = |header| verifier().caller(&signed_by(SECRET, &header, &claims("ann")));
     assert_eq!(by(json!({ "alg": "HS256" })), ann());
     assert_eq!(by(json!({ "alg": "HS256", "kid": "H" })), Err(Denial::Key));
     assert_eq!(by(json!({ "alg": "HS256", "kid": "r" })), Err(Denial::Key));
@@ -180,10 +199,10 @@ fn a_jwt_without_a_key_id_is_tried_with_all_keys() {
     let verifier =
         Verifier::new(keys(&json!({ "keys": [new, old] }).to_string()), None, Some("likewise"));
     for header in [json!({ "alg": "HS256" }), json!({ "alg": "HS256", "kid": "h" })] {
-        assert_eq!(verifier.user(&signed_by(SECRET, &header, &claims("ann"))), ann());
-        assert_eq!(verifier.user(&signed_by(&b"new".repeat(12), &header, &claims("ann"))), ann());
+        assert_eq!(verifier.caller(&signed_by(SECRET, &header, &claims("ann"))), ann());
+        assert_eq!(verifier.caller(&signed_by(&b"new".repeat(12), &header, &claims("ann"))), ann());
         assert_eq!(
-            verifier.user(&signed_by(b"x", &header, &claims("ann"))),
+            verifier.caller(&signed_by(b"x", &header, &claims("ann"))),
             Err(Denial::Signature)
         );
     }
@@ -192,6 +211,6 @@ fn a_jwt_without_a_key_id_is_tried_with_all_keys() {
 #[test]
 fn malformed_jwts_are_refused() {
     for text in ["", ".", "..", "...", "a.b", "a.b.c", "a.b.c.d", "e30.e30.", "bnVsbA.e30.e30"] {
-        assert_eq!(verifier().user(text), Err(Denial::JwtMalformed), "{text}");
+        assert_eq!(verifier().caller(text), Err(Denial::JwtMalformed), "{text}");
     }
 }

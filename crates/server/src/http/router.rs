@@ -207,7 +207,13 @@ impl Router {
         let mut response = result.unwrap_or_else(|error| {
             let proxies = self.middleware.proxies.as_ref();
             let headers = &exchange.head.headers;
-            let error = self.shared_limits.explain(error, proxies, exchange.peer, headers);
+            let error = self.shared_limits.explain(
+                error,
+                &self.api.access,
+                proxies,
+                exchange.peer,
+                headers,
+            );
             self.refusal(error, exchange)
         });
         if let Some((rates, verdict)) = rates.zip(verdict) {

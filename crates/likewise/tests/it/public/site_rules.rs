@@ -1,6 +1,7 @@
-//! `--jwt-posts`: a JWT likes and reads only the posts of its claim `posts`.
+//! `--jwt-posts`: a JWT likes and reads only the posts of its claims `posts` and `counts`.
 
 use likewise_harness::jwt::{but, claims, signed};
+use likewise_harness::node::Node;
 use serde_json::{Value, json};
 
 use super::{ANY_WORK, COUNTS, Caller, LIKERS, events, start};
@@ -8,6 +9,94 @@ use super::{ANY_WORK, COUNTS, Caller, LIKERS, events, start};
 fn ann_with(posts: Value) -> Caller {
     let token = signed(&but(claims("ann"), "posts", posts));
     Caller { token: Some(token), ..Caller::with_jwt("ann") }
+}
+
+/// The caller has no user if `user` is null.
+fn with_open_and_closed(user: Value, open: &str, closed: &str) -> Caller {
+    let claims = but(but(claims("ann"), "posts", json!([open])), "counts", json!([closed]));
+    Caller { token: Some(signed(&but(claims, "sub", user))), ..Caller::with_jwt("ann") }
+}
+
+/// Whether a request of [`COUNTS`] or [`LIKERS`] gets an answer. A query leaves the post out, and every other route refuses.
+fn shows(node: &Node, caller: &Caller, request: &str) -> bool {
+    let answer = caller.send(node, &request.replace("KIND", "like"));
+    answer.status == 200 && !answer.text().contains(r#""posts":[]"#)
+}
+
+/// Asserts that the caller sees the counts of `blog/p` or not, and in both cases neither its likers nor the totals of a prefix.
+#[track_caller]
+fn assert_sees_at_most_counts(node: &Node, caller: &Caller, sees_counts: bool) {
+    for request in COUNTS {
+        let expected = sees_counts && !request.contains("prefix=");
+        assert_eq!(shows(node, caller, request), expected, "{request}");
+    }
+    assert_eq!(caller.redis(node, "SCARD blog/p") == ":1", sees_counts);
+    for request in LIKERS {
+        assert!(!shows(node, caller, request), "{request}");
+    }
+    assert!(caller.redis(node, "SMEMBERS blog/p").starts_with("-NOPERM"));
+}
+
+#[test]
+fn a_guest_reads_only_the_counts_of_the_posts_in_the_jwt() {
+    let (node, _folder) = start(&["--jwt-posts", ANY_WORK]);
+    Caller::admin().expect(&node, 200, &["PUT /v1/posts/blog%2Fp/likes/bob"]);
+    let cases = [("blog/p", "q", true), ("q", "blog/p", true), ("blog/q", "blog/", false)];
+    for (open, closed, sees_counts) in cases {
+        let guest = with_open_and_closed(Value::Null, open, closed);
+        assert_sees_at_most_counts(&node, &guest, sees_counts);
+        for request in [
+            "PUT /v1/posts/blog%2Fp/likes/ann",
+            "DELETE /v1/posts/blog%2Fp/likes/bob",
+            "GET /v1/users/bob/likes",
+        ] {
+            let refusal = guest.send(&node, request);
+            assert!(refusal.status == 403 && refusal.text().contains("names no user"), "{request}");
+        }
+        assert!(guest.redis(&node, "SADD blog/p ann").starts_with("-NOPERM"));
+    }
+}
+
+#[test]
+fn a_closed_post_shows_its_count_to_a_user_and_takes_no_like() {
+    let (node, _folder) = start(&["--jwt-posts", ANY_WORK]);
+    Caller::admin().expect(&node, 200, &["PUT /v1/posts/blog%2Fp/likes/bob"]);
+    let ann = with_open_and_closed(json!("ann"), "blog/q", "blog/p");
+    ann.expect(&node, 403, &["PUT /v1/posts/blog%2Fp/likes/ann"]);
+    assert_sees_at_most_counts(&node, &ann, true);
+    let feed = ann.send(&node, r#"POST /v1/query {"posts":["blog/p"],"user":"ann"}"#).json();
+    assert_eq!(
+        [&feed["posts"][0]["likes"], &feed["posts"][0]["liked"]],
+        [&json!(1), &json!(false)]
+    );
+}
+
+#[test]
+fn an_anonymous_id_shows_no_count_outside_the_prefixes() {
+    for (prefixes, sees_counts) in
+        [("--visitor-prefixes=blog/", true), ("--visitor-prefixes=shop/", false)]
+    {
+        let (node, _folder) = start(&["--jwt-posts", "--anonymous", prefixes, ANY_WORK]);
+        Caller::admin().expect(&node, 200, &["PUT /v1/posts/blog%2Fp/likes/bob"]);
+        assert_sees_at_most_counts(&node, &Caller::anonymous(&node), sees_counts);
+    }
+}
+
+#[test]
+fn the_guests_of_one_address_share_its_budgets() {
+    let flags = ["--jwt-posts", "--trusted-proxies=127.0.0.1", "--visitor-streams-max=1"];
+    let (mut node, _folder) = start(&flags);
+    let open_stream = |closed, address| {
+        let guest = with_open_and_closed(Value::Null, "p", closed).at(address);
+        guest.begin(&node, "GET /v1/events?post=p&changes=false")
+    };
+    let streams = [
+        open_stream("a", "192.0.2.1"),
+        open_stream("b", "192.0.2.1"),
+        open_stream("a", "192.0.2.2"),
+    ];
+    assert_eq!(streams.each_ref().map(|(answer, _)| answer.status), [200, 429, 200]);
+    node.wait_for_log("the address 192.0.2.1 has reached a limit");
 }
 
 #[test]
@@ -41,16 +130,11 @@ fn no_read_shows_more_of_another_post_than_everyone_sees() {
         let (node, _folder) = start(&flags);
         Caller::admin().expect(&node, 200, &["PUT /v1/posts/blog%2Fp/likes/bob"]);
         let (with, without) = (ann_with(json!(["blog/p"])), ann_with(json!(["blog/q"])));
-        let shows = |caller: &Caller, request: &str| {
-            let answer = caller.send(&node, &request.replace("KIND", "like"));
-            // A query leaves the post out, and every other route refuses.
-            answer.status == 200 && !answer.text().contains(r#""posts":[]"#)
-        };
         for request in LIKERS {
-            assert!(shows(&with, request) && !shows(&without, request), "{request}");
+            assert!(shows(&node, &with, request) && !shows(&node, &without, request), "{request}");
         }
         for request in COUNTS {
-            assert_eq!(shows(&without, request), public.is_some(), "{request}");
+            assert_eq!(shows(&node, &without, request), public.is_some(), "{request}");
         }
         assert_eq!(with.redis(&node, "SISMEMBER blog/p bob"), ":1");
         for command in ["SISMEMBER blog/p bob", "SMEMBERS blog/p", "ZSCORE blog/p bob"] {

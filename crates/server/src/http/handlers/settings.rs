@@ -27,6 +27,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
         public: visitors.public.map(PublicReads::as_str),
         anonymous: api.access.anonymous_secrets().is_some(),
         jwts: api.access.has_jwts(),
+        jwt_posts: visitors.limits_posts,
         cors_origins: cors_origins
             .iter()
             .map(|origin| String::from_utf8_lossy(origin.as_bytes()).into())
@@ -49,6 +50,8 @@ pub(crate) struct SettingsAnswer {
     anonymous: bool,
     /// Whether the node accepts JWTs.
     jwts: bool,
+    /// Whether a JWT is only for the posts that it names. Guests can then have a JWT too.
+    jwt_posts: bool,
     /// The other origins whose pages may call the node. `*` stands for all origins.
     cors_origins: Vec<String>,
     /// A visitor can like only posts whose ids begin with one of these prefixes. An empty list allows all posts.

@@ -11,9 +11,12 @@ use std::time::{Duration, Instant};
 
 use axum::http::header::{AUTHORIZATION, ORIGIN};
 use axum::http::{HeaderMap, StatusCode};
+use likewise_access::Access;
+use likewise_access::permission::Caller;
 use parking_lot::Mutex;
 
 use crate::budgets::Exceeded;
+use crate::http::middleware::bearer;
 use crate::http::middleware::client_address::TrustedProxies;
 use crate::http::response::error::ApiError;
 
@@ -42,6 +45,7 @@ impl SharedLimits {
     pub(crate) fn explain(
         &self,
         error: ApiError,
+        access: &Access,
         proxies: Option<&TrustedProxies>,
         peer: IpAddr,
         headers: &HeaderMap,
@@ -65,8 +69,11 @@ impl SharedLimits {
             headers.contains_key(ORIGIN) || headers.contains_key("sec-fetch-site");
         let limits_address = match error {
             ApiError::RateLimited { .. } | ApiError::Budget(Exceeded::AnonymousIds { .. }) => true,
-            // The budgets of a JWT belong to its user.
-            _ if headers.contains_key(AUTHORIZATION) => false,
+            // The budgets of a JWT with a user belong to that user.
+            _ if headers.contains_key(AUTHORIZATION) => {
+                let caller = bearer::token(headers).and_then(|token| access.caller(token));
+                matches!(caller, Ok(Caller::Guest(_) | Caller::Anonymous(_)))
+            }
             _ if !is_from_browser => return ApiError::WithoutToken(Box::new(error)),
             _ => true,
         };

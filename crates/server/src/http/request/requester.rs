@@ -61,7 +61,7 @@ impl Requester {
             let name = name.as_str();
             self.unlisted.iter().find(|place| place.get_or_init(|| name.to_owned()) == name);
         }
-        if self.caller.as_ref().is_some_and(|caller| caller.lacks_claim_for(None)) {
+        if self.caller.as_ref().is_some_and(|caller| self.api.access.visitors().limits(caller)) {
             posts.retain(|&post| self.sees_post(post, disclosure));
         }
         Ok(kinds)
@@ -175,6 +175,7 @@ pub(crate) fn require(caller: &Caller, required: RequiredPermission) -> Result<(
     match required.permission().filter(|_| !caller.has(required)) {
         None => Ok(()),
         Some(_) if *caller == Caller::Public => Err(Denial::Missing),
+        Some(_) if matches!(caller, Caller::Guest(_)) => Err(Denial::Guest),
         // Every token of the file can read, so only an export can be what it lacks.
         Some(Permission::Read) if matches!(caller, Caller::Token { .. }) => Err(Denial::Export),
         Some(permission) => Err(Denial::Permission(permission)),

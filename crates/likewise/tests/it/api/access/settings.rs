@@ -28,7 +28,7 @@ fn the_settings_of_an_open_node_have_every_field() {
         };
         let served = Served::start_with(Config::new(settings).unwrap());
         let expected = json!({
-            "access_control": false, "public": null, "anonymous": false, "jwts": false,
+            "access_control": false, "public": null, "anonymous": false, "jwts": false, "jwt_posts": false,
             "cors_origins": origins, "visitor_prefixes": [], "kinds": [],
         });
         assert_eq!(served.client().get("/v1/settings").json(), expected);
@@ -43,6 +43,7 @@ fn only_an_administrator_gets_the_settings_with_lists_in_their_order() {
     let settings = Settings {
         public: Some("likers".to_owned()),
         anonymous: Some(true),
+        jwt_posts: Some(true),
         cors_origins: Some(origins.clone()),
         visitor_prefixes: Some(prefixes.clone()),
         kinds: Some(kinds.clone()),
@@ -51,7 +52,7 @@ fn only_an_administrator_gets_the_settings_with_lists_in_their_order() {
     let folder = tempfile::tempdir().unwrap();
     let served = with_settings(folder.path(), settings);
     let expected = json!({
-        "access_control": true, "public": "likers", "anonymous": true, "jwts": true,
+        "access_control": true, "public": "likers", "anonymous": true, "jwts": true, "jwt_posts": true,
         "cors_origins": origins, "visitor_prefixes": prefixes, "kinds": kinds,
     });
     assert_eq!(ask(&served, &token("admin")).json(), expected);
