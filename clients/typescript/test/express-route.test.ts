@@ -1,6 +1,6 @@
 // The route for Express of docs/building/logins.md, in the sites that owners have.
 
-import { equal, ok } from "node:assert/strict";
+import { equal, ok, rejects } from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
@@ -20,11 +20,11 @@ const SITES = [
   { file: "app.mjs", firstLine: 'import express from "express4";' },
 ];
 
-/** The user 1234 is logged in. The site prints its port. */
+/** The user 1234 is logged in, unless the query has `guest`. The site prints its port. */
 const appWith = (firstLine: string, keys: string) => `${firstLine}
 const app = express();
 app.use((request, _, next) => {
-  request.session = { userId: 1234 };
+  request.session = "guest" in request.query ? {} : { userId: 1234 };
   next();
 });
 ${ROUTE.replace("/etc/likewise/site-key.json", keys)}
@@ -58,6 +58,13 @@ for (const { file, firstLine } of SITES) {
       const { token } = await (await fetch(`${route}?${query}`)).json();
       equal((await new Likewise(node.url, { token }).like(`product/${count}`, "1234")).likes, 1);
     }
+
+    const { token, guest } = await (await fetch(`${route}?guest&post=product%2F1&post=draft`)).json();
+    equal(token, null);
+    const asGuest = new Likewise(node.url, { token: guest });
+    equal((await asGuest.count("product/1")).likes, 1);
+    await rejects(asGuest.count("draft"), { status: 403 });
+    await rejects(asGuest.like("product/1", "undefined"), { status: 403 });
 
     // In Express 4, a rejected promise of a route would end the whole site.
     rmSync(keys);

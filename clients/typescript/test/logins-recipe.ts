@@ -49,12 +49,11 @@ function statusOf(method: string, path: string, token = ""): number {
 }
 
 /** Asks the site's route for a JWT for 100 posts, with the cookies of the page. */
-async function askForToken(page: Page): Promise<{ status: number; token: string }> {
+async function askForToken(page: Page): Promise<{ token: string; guest?: string }> {
   const posts = [...Array.from({ length: 98 }, (_, number) => `product/${number}`), "draft/1", "product/a//b %?"];
   const response = await page.request.get(`${SITE}/like-token?${new URLSearchParams(posts.map((post) => ["post", post]))}`);
   match(response.headers()["cache-control"], /no-store/);
-  const { token } = await response.json();
-  return { status: response.status(), token };
+  return response.json();
 }
 
 function expectLimits(token: string) {
@@ -69,7 +68,7 @@ function expectLimits(token: string) {
   };
   const forbidden = { "a draft": 403, "a post that was not asked for": 403, "another user": 403 };
   deepEqual(statuses, { "the user's own like": 200, ...forbidden, "another kind": 400, "a guest": 401, metrics: 404 });
-  const { likes } = JSON.parse(shell("curl -sS http://127.0.0.1:8080/v1/posts/product%2Fa%2F%2Fb%20%25%3F"));
+  const { likes } = JSON.parse(shell(`curl -sS -H 'Authorization: Bearer ${token}' ${TUNNEL}/v1/posts/product%2Fa%2F%2Fb%20%25%3F`));
   equal(likes, 1, "the proxy leaves the id as it is");
 }
 
@@ -119,7 +118,11 @@ test(`the recipe for a site with logins works with ${FRAMEWORK} behind ${PROXY}`
   await shows(guest, "body", "Like 👍: 0 🎉: 1");
   await guest.getByRole("img", { name: "Likes: 1" }).waitFor();
   await screenshots(guest, `logins-${PROXY}`);
-  deepEqual(await askForToken(guest), { status: 401, token: null });
+  const answer = await askForToken(guest);
+  equal(answer.token, null);
+  const reads = ["product%2F42", "product%2F42/likes", "draft%2F1"];
+  deepEqual(reads.map((path) => statusOf("GET", `/v1/posts/${path}`, answer.guest)), [200, 403, 403]);
+  equal(statusOf("GET", "/v1/posts/product%2F42"), 401);
   await click(guest, "like-button", "Like");
   await guest.waitForURL(`${SITE}/login`);
   await guest.close();
@@ -145,5 +148,6 @@ test(`the recipe for a site with logins works with ${FRAMEWORK} behind ${PROXY}`
   const visitor = JSON.parse(shell(`curl -ksS -X POST ${SITE}/likes/v1/visitors`));
   equal(statusOf("PUT", `/v1/posts/product%2F42/likes/${visitor.user}`, visitor.token), 200);
   equal(statusOf("PUT", `/v1/posts/draft%2F1/likes/${visitor.user}`, visitor.token), 403);
+  equal(statusOf("GET", "/v1/posts/draft%2F1", visitor.token), 403);
   expectLimits((await askForToken(user)).token);
 });

@@ -7,7 +7,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import type { TestContext } from "node:test";
 
 import { documentOf } from "./browser.js";
-import { codeOf, inlineCode } from "./manual.js";
+import { codeOf } from "./manual.js";
 import { eventually } from "./nodes.js";
 import { shell } from "./server.js";
 
@@ -71,10 +71,9 @@ app.get(["/", "/login"], (request, response) => {
 app.listen(3000, "127.0.0.1");
 `;
 
-/** Writes the site's page, in which `attribute` may name the user. */
-function writePage(attribute: string) {
+function writePage() {
   const [tags] = blocksOf("5.");
-  writeFileSync(`${FOLDER}/page.html`, documentOf(`<h1>A product</h1>${tags.replaceAll(" post=", ` ${attribute} post=`)}`));
+  writeFileSync(`${FOLDER}/page.html`, documentOf(`<h1>A product</h1>${tags}`));
 }
 
 /** Mounts a folder within that of the site, because the site's user may be unable to reach the original. */
@@ -95,7 +94,7 @@ async function run(t: TestContext, command: string) {
 /** `environment` is a virtual environment with only Django and PyJWT. */
 export async function startDjango(t: TestContext, environment: string) {
   mount(shell(`echo '${environment}'/lib/*/site-packages`).trim(), "packages");
-  writePage(inlineCode(PAGE, "5.", "user="));
+  writePage();
   writeFileSync(`${FOLDER}/settings.py`, DJANGO_SETTINGS);
   writeFileSync(`${FOLDER}/urls.py`, DJANGO_URLS + blocksOf("In Django")[0]);
   // Debian's Python, because that of the environment may be in a home folder.
@@ -105,7 +104,7 @@ export async function startDjango(t: TestContext, environment: string) {
 
 export async function startExpress(t: TestContext) {
   mount("node_modules", "node_modules");
-  writePage("");
+  writePage();
   writeFileSync(`${FOLDER}/app.mjs`, EXPRESS_APP + blocksOf("In Express")[0]);
   await run(t, "exec node app.mjs");
 }

@@ -47,8 +47,9 @@ pub(super) fn needed(plan: &Plan) -> Result<Needed, InitError> {
     let wanted = Settings::parse(Path::new(&file), &text).map_err(invalid)?;
     Config::new(wanted.clone()).map_err(invalid)?;
     let defaults = Settings::defaults();
-    // A site turns this setting on once its JWTs have the claim, and can give its dashboard an address before that.
-    let but_for_posts = Settings { jwt_posts: wanted.jwt_posts, ..existing.clone() };
+    // A site changes these settings once its route signs the JWTs for them, and can give its dashboard an address before that.
+    let mut but_for_posts = Settings { jwt_posts: wanted.jwt_posts, ..existing.clone() };
+    but_for_posts.public.take_if(|public| wanted.public.is_none() && public == "counts");
     if defaults.overlaid(&but_for_posts) == defaults.overlaid(&wanted) {
         return Ok(Needed::Nothing);
     }
@@ -133,13 +134,12 @@ fn users(plan: &Plan) -> String {
     let issuer = for_toml(plan.site.to_string());
     let key = for_toml(plan.file(plan.key_name()));
     format!(
-        r#"# Everyone sees the counts. A like needs a JWT from your site.
-public = "counts"
+        r#"# Each browser needs a JWT from your site.
 jwks-file = {key}
 jwt-issuer = {issuer}
 jwt-audience = ["likes"]
 
-# A JWT likes only the posts in its claim `posts`, and lists the likers of no other post.
+# A JWT is only for the posts that your site puts into it. The JWT of a guest shows only their counts.
 jwt-posts = true
 "#
     )

@@ -80,7 +80,8 @@ fn dashboard(plan: &Plan) -> String {
             "\n   The file {} has the key with which your site signs the JWTs of its users.\n   \
              Other users can't read that file, so give the user of your site a copy.\n   \
              A JWT needs the claims \"iss\": \"{}\" and \"aud\": \"likes\",\n   \
-             and \"posts\" with the ids of the posts that its user may like. Everyone sees the counts of all posts.\n   \
+             and \"posts\" with the ids of the posts that its user may like.\n   \
+             Give a guest such a JWT without \"sub\", which shows only the counts of those posts.\n   \
              The file {} has the token with which your back end deletes posts and erases users.",
             plan.file(plan.key_name()),
             plan.site,

@@ -68,6 +68,13 @@ fn a_user_with_a_jwt_likes_only_its_posts_after_the_printed_steps() {
     let like = |token| site.send("PUT", "/v1/posts/book%2F77/likes/7", token).0;
     assert_eq!([like(None), like(Some(&token))], [401, 200]);
     assert_eq!(site.send("PUT", "/v1/posts/draft/likes/7", Some(&token)).0, 403);
+    let guest =
+        jwt::signed_by(&key, &json!({ "alg": "HS256" }), &jwt::but(claims, "sub", Value::Null));
+    assert_eq!(site.send("GET", "/v1/posts/book%2F77", Some(&guest)).1["likes"], 1);
+    for path in ["/v1/posts/draft", "/v1/total?prefix=book/"] {
+        let status = |token| site.send("GET", path, token).0;
+        assert_eq!([status(None), status(Some(&guest))], [401, 403], "{path}");
+    }
     assert_eq!(site.send("DELETE", "/v1/users/7", Some(site.read("web.token").trim())).0, 200);
     assert_ne!(site.send("POST", "/v1/visitors", None).0, 200);
     site.check(&steps);
@@ -93,6 +100,16 @@ fn the_dashboard_of_a_site_with_logins_can_get_an_address_of_its_own() {
     assert!(site.set_up(LOGINS).contains("nothing has changed"));
     assert!(site.set_up(&with_address("https://likes.example")).contains("caddyfile is new"));
     assert_eq!(site.files(), files);
+}
+
+#[test]
+fn a_repeated_run_leaves_the_counts_of_a_site_public() {
+    let site = Site::new();
+    site.set_up(LOGINS);
+    let settings = site.read("likewise.toml") + "public = \"counts\"\n";
+    site.write("likewise.toml", &settings);
+    assert!(site.set_up(LOGINS).contains("nothing has changed"));
+    assert_eq!(site.read("likewise.toml"), settings);
 }
 
 #[test]

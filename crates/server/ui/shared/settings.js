@@ -12,6 +12,7 @@ import { SITE_PATH, kindsOf } from "./snippet.js";
  * @property {string | null} public
  * @property {boolean} anonymous
  * @property {boolean} jwts
+ * @property {boolean} jwt_posts
  * @property {string[]} cors_origins
  * @property {string[]} visitor_prefixes
  * @property {string[]} kinds
@@ -33,7 +34,7 @@ import { SITE_PATH, kindsOf } from "./snippet.js";
  */
 
 /** Stands in for settings that the page can't see. It allows readers nothing, so the page lists all that a snippet needs. @type {Settings} */
-const UNSEEN = { access_control: true, public: null, anonymous: false, jwts: false, cors_origins: [], visitor_prefixes: [], kinds: [] };
+const UNSEEN = { access_control: true, public: null, anonymous: false, jwts: false, jwt_posts: false, cors_origins: [], visitor_prefixes: [], kinds: [] };
 
 /** @returns {Promise<Server>} */
 export async function loadServer() {
@@ -96,6 +97,7 @@ const ANONYMOUS = [
   setting("anonymous-secret-file", "anonymous.key", "Lets the server recognize those readers.", "likewise keygen anonymous.key"),
 ];
 const KEYS = setting("jwks-file", "jwks.json", "Checks the JWTs, which your site signs with the same file.", "likewise keygen --jwt jwks.json");
+const POSTS = { flag: "--jwt-posts", line: "jwt-posts = true", why: "Lets users and guests see only the posts that your site puts into their JWTs." };
 const TOKENS = setting("tokens-file", "tokens", "Lets you log in here, because the other settings turn on access control.", "likewise token admin --add-to tokens");
 
 /** The settings that the node lacks. A list keeps its present entries. @type {(choices: Choices, settings: Settings) => Setting[]} */
@@ -109,9 +111,10 @@ function missingOf({ element, readers, origin }, settings) {
   const refused = kindsOf(element).filter((kind) => !allowsKind(settings, kind));
   if (refused.length) missing.push(listSetting("kinds", [...settings.kinds, ...refused], `Also allows ${refused.join(" and ")}.`));
   if (readers === "me") return missing;
-  if (!settings.public) missing.push(COUNTS);
+  if (readers === "anyone" && !settings.public) missing.push(COUNTS);
   if (readers === "anyone" && !settings.anonymous) missing.push(...ANONYMOUS);
   if (readers === "members" && !settings.jwts) missing.push(KEYS);
+  if (readers === "members" && !settings.jwt_posts && !settings.public) missing.push(POSTS);
   if (!settings.access_control) missing.push(TOKENS);
   return missing;
 }

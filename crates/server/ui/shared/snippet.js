@@ -15,7 +15,7 @@ import { byId, copy, h, say } from "./dom.js";
 /** What each choice of readers means. @type {Record<string, string>} */
 export const READER_HINTS = {
   anyone: "Readers need no account. Each browser gets an id at its first click.",
-  members: "Your site needs a route /like-token, which returns a JWT with the reader’s id and the posts that the reader may like.",
+  members: "Your site needs a route /like-token, which returns a JWT with the reader’s id and the posts that the reader may like. A guest gets a JWT without an id, which shows only counts.",
   me: "Every click counts for the user “me”. This works only on a server without access control, so keep that server private.",
 };
 

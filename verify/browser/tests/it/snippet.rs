@@ -89,7 +89,7 @@ fn the_choices_give_a_snippet_and_the_settings_that_it_needs() {
         browser.fill("#site", "shop.example/cart");
         assert_eq!(
             flags(browser),
-            "--cors-origins https://shop.example --public counts --jwks-file jwks.json"
+            "--cors-origins https://shop.example --jwks-file jwks.json --jwt-posts"
         );
         browser.fill("#site", "https://a;b");
         browser.wait_for_text("#site-hint", "no web address");
