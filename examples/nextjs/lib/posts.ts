@@ -47,7 +47,7 @@ export const posts: Post[] = [
   },
 ];
 
-/** Returns those of the ids that a user may like. */
+/** Returns those of the ids that a reader may see and like. */
 export function likablePosts(ids: string[]): string[] {
   return ids.filter((id) => posts.some((post) => post.id === id));
 }

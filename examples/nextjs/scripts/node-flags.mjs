@@ -12,7 +12,6 @@ export function nodeFlags(keyFile, tokensFile, origins) {
     ...["--jwt-audience", "likes"],
     "--jwt-posts",
     ...["--tokens-file", tokensFile],
-    ...["--public", "counts"],
     ...origins.flatMap((origin) => ["--cors-origins", origin]),
   ];
 }

@@ -72,6 +72,17 @@ test("a reader who is logged out sees the counts, and is asked to log in after a
   expect(reader.errors).toEqual([]);
 });
 
+test("the page of a guest makes the same requests as that of a user", async () => {
+  const guest = await Reader.open(browser, "/");
+  const ann = await Reader.open(browser, "/");
+  await ann.logIn("Ann");
+  for (const reader of [guest, ann]) {
+    await reader.follow(BREAD);
+    await reader.seesReactions(NO_REACTIONS);
+    await expect.poll(() => reader.requestsForLikes.toSorted()).toEqual(["/api/like-token", "/v1/events", "/v1/query"]);
+  }
+});
+
 test("no browser gets the token of the server", async () => {
   const entries = readdirSync(".next/static", { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));

@@ -38,7 +38,7 @@ test("a user's token can like as that user, and as no other user", async () => {
   const browser = new Likewise(node().url, { token: await tokenOf("ann") });
   await browser.like("post/3", "ann");
   await expect(browser.like("post/3", "bob")).rejects.toMatchObject({ status: 403 });
-  expect((await node().count("post/3")).likes).toBe(1);
+  expect((await browser.count("post/3")).likes).toBe(1);
 });
 
 test("a user's token can't like a post that the site does not have", async () => {
@@ -51,15 +51,21 @@ test("no cache may store a token", async () => {
   expect((await askFor()).headers.get("Cache-Control")).toBe("no-store");
 });
 
-test("a reader who has logged out gets no token", async () => {
+test("a reader who has logged out can read only the counts of the site's posts", async () => {
   await startSession("ann");
   await endSession();
-  expect((await askFor()).status).toBe(401);
+  const { token, guest } = await (await askFor("post/3", "invented")).json();
+  expect(token).toBeNull();
+  const browser = new Likewise(node().url, { token: guest });
+  expect((await browser.count("post/3")).likes).toBe(0);
+  await expect(browser.count("invented")).rejects.toMatchObject({ status: 403 });
+  await expect(browser.like("post/3", "ann")).rejects.toMatchObject({ status: 403 });
+  await expect(new Likewise(node().url).count("post/3")).rejects.toMatchObject({ status: 401 });
 });
 
 test("a cookie that this site has not signed is no session", async () => {
   for (const value of ["ann", await tokenOf("ann")]) {
     jar.set("session", { value });
-    expect((await askFor()).status).toBe(401);
+    expect((await (await askFor()).json()).token).toBeNull();
   }
 });

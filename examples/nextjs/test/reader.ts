@@ -8,11 +8,17 @@ import { siteUrl } from "./servers";
 export class Reader {
   /** The errors and warnings of the browser's console. */
   readonly errors: string[] = [];
+  /** The paths of the requests for tokens and to the node. */
+  readonly requestsForLikes: string[] = [];
   /** How often the browser has loaded a whole page. */
   pageLoads = 0;
 
   private constructor(readonly page: Page) {
     page.on("domcontentloaded", () => this.pageLoads++);
+    page.on("request", (request) => {
+      const { pathname } = new URL(request.url());
+      if (pathname === "/api/like-token" || pathname.startsWith("/v1/")) this.requestsForLikes.push(pathname);
+    });
     page.on("pageerror", (error) => this.errors.push(String(error)));
     page.on("console", (message) => {
       if (!["error", "warning"].includes(message.type())) return;
