@@ -13,6 +13,7 @@ declare(strict_types=1);
 
 namespace Likewise;
 
+use CurlHandle;
 use RuntimeException;
 use WP_Post;
 
@@ -21,7 +22,7 @@ defined('ABSPATH') || exit;
 // You can define these two constants in wp-config.php.
 // If you set WP_HTTP_BLOCK_EXTERNAL, list the node's host in WP_ACCESSIBLE_HOSTS.
 defined('LIKEWISE_URL') || define('LIKEWISE_URL', 'http://127.0.0.1:8080');
-// The folder with the key and the token. The web server must not serve this folder.
+// The folder with the key, the token and the site's address. The web server must not serve this folder.
 defined('LIKEWISE_FOLDER') || define('LIKEWISE_FOLDER', '/etc/likewise');
 
 const JWT_SECONDS = 600;
@@ -35,6 +36,8 @@ const RETRY_SECONDS = 300;
 const FAILED_ROUNDS_MAX = 288;
 // Each deletion has an option of its own, so that two requests can't overwrite each other's deletions.
 const DELETION_OPTION_PREFIX = 'likewise_delete:';
+// The value of such an option, unless the value is the address of the site that has made the deletion.
+const FROM_INSTALLED_SITE = '1';
 
 // The sites of a network have the same ids for different posts.
 if (is_multisite()) {
@@ -42,18 +45,69 @@ if (is_multisite()) {
     return;
 }
 
+// A clone notes its deletions too, because a site that has moved looks like a clone until site.url has the new address.
+add_action('deleted_user', erase_user(...));
+add_action('deleted_post', delete_post(...), 10, 2);
+
+// A clone for staging has the key, the token and the ids of the real site, so the clone could change the real likes.
+if (is_clone()) {
+    add_action('admin_notices', show_clone_notice(...));
+    return;
+}
+
 // Unlike the REST API, admin-ajax.php knows the user without a nonce, which would expire in a cached page.
 add_action('wp_ajax_likewise_token', fn () => answer(token_answer(...)));
+add_action('wp_ajax_nopriv_likewise_token', fn () => answer(token_answer(...)));
 add_action('wp_ajax_likewise_likers', fn () => answer(likers_answer(...)));
-add_action('wp_ajax_nopriv_likewise_token', refuse_guest(...));
 add_action('wp_ajax_nopriv_likewise_likers', refuse_guest(...));
 add_action('wp_head', print_style(...));
 add_filter('the_content', append_button(...), 20);
-add_action('deleted_user', erase_user(...));
-add_action('deleted_post', delete_post(...), 10, 2);
 add_action('likewise_retry', send_deletions(...));
 add_action('admin_post_likewise_retry', retry_now(...));
 add_action('admin_notices', show_problems(...));
+add_filter('pre_http_send_through_proxy', avoid_proxy_of_wordpress(...), PHP_INT_MAX, 2);
+add_action('http_api_curl', avoid_proxy_of_environment(...), PHP_INT_MAX, 3);
+
+// The site that the plugin was installed for
+
+/** Returns the address from a file, because the tools that clone a site replace the address in the database. */
+function installed_address(): ?string
+{
+    $file = LIKEWISE_FOLDER . '/site.url';
+    return is_readable($file) ? plain_address(file_get_contents($file)) : null;
+}
+
+function own_address(): string
+{
+    // The first call comes before the plugins that give each language another address.
+    static $address;
+    return $address ??= plain_address((string) get_option('home'));
+}
+
+/** Removes the scheme and the last slash. The path stays, because some clones are in a folder of the real site. */
+function plain_address(string $url): string
+{
+    return preg_replace('~^https?://|/+$~', '', strtolower(trim($url)));
+}
+
+function is_clone(): bool
+{
+    $own = own_address();
+    return (installed_address() ?? $own) !== $own;
+}
+
+function show_clone_notice(): void
+{
+    if (current_user_can('manage_options')) {
+        show_error(sprintf(
+            'The plugin is off, because it was installed for "%s", and this site is "%s". That is right for a clone. '
+                . 'If the real site has moved, put its new address into %s/site.url.',
+            installed_address(),
+            own_address(),
+            LIKEWISE_FOLDER,
+        ));
+    }
+}
 
 // Who may like which post
 
@@ -63,11 +117,11 @@ function is_public(WP_Post $post): bool
 }
 
 /**
- * Returns those posts of the request that the current user may like.
+ * Returns those posts of the request that the current reader may like, and the closed ones, which show only their counts.
  *
- * @return list<string>
+ * @return array{posts: list<string>, counts: list<string>}
  */
-function likable_posts(): array
+function allowed_posts(): array
 {
     $numbers = [];
     foreach (requested_posts() as $id) {
@@ -78,14 +132,14 @@ function likable_posts(): array
     // Loads all posts with one query.
     _prime_post_caches(array_values($numbers), false, false);
 
-    $likable = [];
+    $allowed = ['posts' => [], 'counts' => []];
     foreach ($numbers as $id => $number) {
         $post = get_post($number);
         if ($post && is_public($post) && apply_filters('likewise_may_like', true, $post, get_current_user_id())) {
-            $likable[] = $id;
+            $allowed[apply_filters('likewise_is_closed', false, $post) ? 'counts' : 'posts'][] = $id;
         }
     }
-    return $likable;
+    return $allowed;
 }
 
 // Two functions that need no WordPress
@@ -109,9 +163,11 @@ function requested_posts(): array
 /**
  * @param string $key_set the content of site-key.json
  * @param string $site the address that `likewise init logins` got
+ * @param string|null $user null for a guest
  * @param list<string> $posts
+ * @param list<string> $counts the closed posts
  */
-function sign_jwt(string $key_set, string $site, string $user, array $posts): string
+function sign_jwt(string $key_set, string $site, ?string $user, array $posts, array $counts = []): string
 {
     // The key is in base64url, and so are the parts of a JWT.
     $key = base64_decode(strtr(json_decode($key_set, true)['keys'][0]['k'] ?? '', '-_', '+/'), true);
@@ -119,26 +175,30 @@ function sign_jwt(string $key_set, string $site, string $user, array $posts): st
         throw new RuntimeException('site-key.json has no key. Copy jwks.json again.');
     }
     $encode = fn (string $bytes): string => rtrim(strtr(base64_encode($bytes), '+/', '-_'), '=');
-    $claims = ['sub' => $user, 'iss' => $site, 'aud' => 'likes', 'exp' => time() + JWT_SECONDS, 'posts' => $posts];
+    $claims = ['sub' => $user, 'iss' => $site, 'aud' => 'likes', 'exp' => time() + JWT_SECONDS];
+    $claims += ['posts' => $posts, 'counts' => $counts];
     $signed = $encode('{"alg":"HS256","typ":"JWT"}') . '.' . $encode(json_encode($claims, JSON_UNESCAPED_SLASHES));
     return $signed . '.' . $encode(hash_hmac('sha256', $signed, $key, true));
 }
 
 // The routes for the browser
 
-/** @return array{token: string} */
+/** @return array{token: string}|array{token: null, guest: string} */
 function token_answer(): array
 {
     // The issuer has no path, even if WordPress is in a folder of the site.
     $site = preg_replace('~^(https?://[^/]+).*~', '$1', home_url());
-    return ['token' => sign_jwt(read_secret('site-key.json'), $site, (string) get_current_user_id(), likable_posts())];
+    $user = is_user_logged_in() ? (string) get_current_user_id() : null;
+    ['posts' => $posts, 'counts' => $counts] = allowed_posts();
+    $jwt = sign_jwt(read_secret('site-key.json'), $site, $user, $posts, $counts);
+    return $user === null ? ['token' => null, 'guest' => $jwt] : ['token' => $jwt];
 }
 
 /** @return array<string, string> a line of plain text for each post that has likes */
 function likers_answer(): array
 {
     // The token can read the likers of every post, so ask only about those that the user may like.
-    $feed = ask_node('POST', '/v1/query', ['posts' => likable_posts(), 'newest' => NAMES_MAX]);
+    $feed = ask_node('POST', '/v1/query', ['posts' => allowed_posts()['posts'], 'newest' => NAMES_MAX]);
     $lines = [];
     foreach ($feed['posts'] as $post) {
         $names = display_names(array_column($post['newest'] ?? [], 'user'));
@@ -272,9 +332,13 @@ function delete_post(int|string $id, WP_Post $post): void
 /** Stores the deletion before the first attempt, so that no failure can lose the deletion. */
 function queue_deletion(string $path): void
 {
-    add_option(DELETION_OPTION_PREFIX . $path, '1', '', false);
-    schedule_retry();
-    add_action('shutdown', __NAMESPACE__ . '\send_deletions');
+    // The database of a clone may be copied to the real site, so a deletion that may be from a clone names its site.
+    $site = installed_address() === own_address() ? FROM_INSTALLED_SITE : own_address();
+    update_option(DELETION_OPTION_PREFIX . $path, $site, false);
+    if (!is_clone()) {
+        schedule_retry();
+        add_action('shutdown', __NAMESPACE__ . '\send_deletions');
+    }
 }
 
 function schedule_retry(): void
@@ -284,13 +348,16 @@ function schedule_retry(): void
     }
 }
 
-/** @return list<string> the names of the options of the oldest deletions that the node has not confirmed */
+/** @return list<string> the names of the options of this site's oldest deletions that the node has not confirmed */
 function waiting_deletions(): array
 {
     global $wpdb;
     return $wpdb->get_col($wpdb->prepare(
-        "SELECT option_name FROM $wpdb->options WHERE option_name LIKE %s ORDER BY option_id LIMIT %d",
+        "SELECT option_name FROM $wpdb->options WHERE option_name LIKE %s AND option_value IN (%s, %s)
+            ORDER BY option_id LIMIT %d",
         $wpdb->esc_like(DELETION_OPTION_PREFIX) . '%',
+        FROM_INSTALLED_SITE,
+        own_address(),
         DELETIONS_PER_ROUND_MAX,
     ));
 }
@@ -305,12 +372,22 @@ function send_deletions(): void
     }
     try {
         foreach ($options as $option) {
+            require_installed_address();
             ask_node('DELETE', '/v1/' . substr($option, strlen(DELETION_OPTION_PREFIX)));
             delete_option($option);
         }
         delete_option('likewise_failure');
     } catch (RuntimeException $error) {
         record_failure($error->getMessage());
+    }
+}
+
+/** Without site.url, the buttons work, but this site may be a clone. */
+function require_installed_address(): void
+{
+    if (installed_address() === null) {
+        $file = LIKEWISE_FOLDER . '/site.url';
+        throw new RuntimeException("Deletions wait until PHP can read the address of the real site in $file.");
     }
 }
 
@@ -347,6 +424,7 @@ function show_problems(): void
     try {
         read_secret('site-key.json');
         read_secret('site.token');
+        require_installed_address();
     } catch (RuntimeException $error) {
         show_error($error->getMessage());
     }
@@ -388,6 +466,25 @@ function ask_node(string $method, string $path, ?array $body = null): array
         throw new RuntimeException(LIKEWISE_URL . " answers with the status $status: $detail");
     }
     return $answer;
+}
+
+/** The proxy in WP_PROXY_HOST would see the token. */
+function avoid_proxy_of_wordpress(mixed $uses_proxy, string $url): mixed
+{
+    return is_url_of_node($url) ? false : $uses_proxy;
+}
+
+/** cURL would also use the proxy in a variable such as `http_proxy`. */
+function avoid_proxy_of_environment(CurlHandle $curl, mixed $request, string $url): void
+{
+    if (is_url_of_node($url)) {
+        curl_setopt($curl, CURLOPT_NOPROXY, '*');
+    }
+}
+
+function is_url_of_node(string $url): bool
+{
+    return str_starts_with($url, LIKEWISE_URL . '/v1/');
 }
 
 function read_secret(string $name): string

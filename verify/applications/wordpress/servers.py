@@ -91,7 +91,8 @@ class Servers:
         run(self.binary, "init", "logins", SITE, "--dir", self.settings, "--backup", self.work / "backup")
         self.start_node()
         [commands] = blocks_under(PAGE, "Install the plugin", "sh")
-        run("sh", "-ec", commands.replace("/etc/likewise", str(self.settings)), folder=EXAMPLE)
+        commands = commands.replace("/etc/likewise", str(self.settings)).replace("https://shop.example", SITE)
+        run("sh", "-ec", commands, folder=EXAMPLE)
         self.start_apache()
 
     def start(self, name: str, *command: str | Path) -> subprocess.Popen[bytes]:
@@ -108,7 +109,15 @@ class Servers:
         address = folder / "socket"
         self.start("database", "mariadbd", *options, "--skip-networking", f"--socket={address}")
         wait_until("MariaDB listens", lambda: is_listening(address))
-        run("mariadb", "--no-defaults", f"--socket={address}", "-e", "CREATE DATABASE wordpress")
+        self.database_options = ["--no-defaults", f"--socket={address}"]
+        run("mariadb", *self.database_options, "-e", "CREATE DATABASE wordpress")
+
+    def copy_database(self, source: str, target: str, old_address: str, new_address: str) -> None:
+        """Does what the tools for staging do: copies all tables, and replaces the site's address in them."""
+        dump = self.work / "dump.sql"
+        dump.write_text(run("mariadb-dump", *self.database_options, source).replace(old_address, new_address))
+        run("mariadb", *self.database_options, "-e", f"CREATE OR REPLACE DATABASE {target}")
+        run("mariadb", *self.database_options, target, "-e", f"source {dump}")
 
     def install_wordpress(self) -> None:
         """Covers Debian's two folders with temporary ones, so that the paths of the page work as they are."""
@@ -164,15 +173,17 @@ class Servers:
     def likers(self, post: int) -> Any:
         return self.ask_node("GET", f"/v1/posts/post%2F{post}/likes")["users"]
 
-    def php(self, expression: str, *arguments: object) -> Any:
-        """Evaluates an expression in WordPress, where `$arguments` has the arguments."""
+    def php(self, expression: str, *arguments: object, constants: dict[str, str] | None = None) -> Any:
+        """Evaluates an expression in WordPress, where `$arguments` has the arguments. `constants` change the settings."""
         code = f"""
+            foreach (json_decode($argv[2], true) as $name => $value) define($name, $value);
             require '/usr/share/wordpress/wp-load.php';
             require ABSPATH . 'wp-admin/includes/user.php';
             $arguments = json_decode($argv[1], true);
             echo json_encode({expression});
         """
-        return json.loads(run("env", "HTTP_HOST=127.0.0.1", "php", "-r", code, json.dumps(arguments)))
+        inputs = [json.dumps(arguments), json.dumps(constants or {})]
+        return json.loads(run("env", "HTTP_HOST=127.0.0.1", "php", "-r", code, *inputs))
 
     def add_post(self, **fields: str) -> int:
         post = {"post_title": "Bread", "post_content": "Flour and water.", "post_status": "publish", **fields}

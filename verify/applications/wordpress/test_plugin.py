@@ -4,6 +4,7 @@ import base64
 import json
 import re
 import shutil
+import socket
 from collections.abc import Callable, Iterator
 from typing import Any
 from urllib.parse import urlencode
@@ -21,6 +22,7 @@ from servers import DEADLINE_SECONDS, SITE, Servers, wait_until
 
 # Opens a page for the user with this login, or for a guest.
 Visit = Callable[[str | None], Page]
+DELETIONS_OF_CLONE = "SELECT option_name, option_value FROM clone.wp_options WHERE option_name LIKE 'likewise_delete:%'"
 
 
 @pytest.fixture(scope="session")
@@ -91,9 +93,9 @@ def test_a_guest_sees_the_count_and_must_log_in_to_like(servers: Servers, visit:
     guest = visit(None)
     guest.goto(f"/?p={post}")
     expect(count(guest)).to_have_text("1")
-    for route in ("token", "likers"):
+    for route, status in (("token", 200), ("likers", 401)):
         response = ask_route(guest, route, [f"post/{post}"])
-        assert (response.status, response.json()) == (401, {"token": None})
+        assert (response.status, response.json()["token"]) == (status, None)
         assert "no-store" in response.headers["cache-control"]
     assert guest.request.put(f"/likes/v1/posts/post%2F{post}/likes/{user}").status == 401
 
@@ -105,6 +107,48 @@ def test_a_guest_sees_the_count_and_must_log_in_to_like(servers: Servers, visit:
     guest.locator("#user_pass").fill("example")
     guest.locator("#wp-submit").click()
     expect(guest).to_have_url(f"{SITE}/?p={post}")
+
+
+def test_a_guest_learns_only_the_counts_of_public_posts(servers: Servers, visit: Visit) -> None:
+    public, closed = servers.add_post(), servers.add_post(post_title="Closed")
+    hidden = [servers.add_post(post_status="private"), servers.add_post(post_title="For members")]
+    for post in (public, closed, *hidden):
+        servers.like(post, 1)
+    guest = visit(None)
+    asked = [f"post/{post}" for post in (public, closed, *hidden)]
+    headers = {"Authorization": f"Bearer {ask_route(guest, 'token', asked).json()['guest']}"}
+    feed = guest.request.post("/likes/v1/query", data={"posts": asked}, headers=headers).json()
+    assert feed["posts"] == [{"post": f"post/{post}", "likes": 1} for post in (public, closed)]
+    assert guest.request.post("/likes/v1/query", data={"posts": asked}).status == 401
+    likes = f"/likes/v1/posts/post%2F{public}/likes"
+    assert guest.request.get(likes, headers=headers).status == 403
+    assert guest.request.put(f"{likes}/0", headers=headers).status == 403
+
+
+def test_a_closed_post_shows_its_count_and_takes_no_like(servers: Servers, visit: Visit) -> None:
+    post, user = servers.add_post(post_title="Closed"), servers.add_user("joe")
+    servers.like(post, 1)
+    page = visit("joe")
+    page.goto(f"/?p={post}")
+    expect(count(page)).to_have_text("1")
+    headers = {"Authorization": f"Bearer {ask_route(page, 'token', [f'post/{post}']).json()['token']}"}
+    assert page.request.put(f"/likes/v1/posts/post%2F{post}/likes/{user}", headers=headers).status == 403
+
+
+def test_a_guest_makes_no_more_requests_than_a_user(servers: Servers, visit: Visit) -> None:
+    post = servers.add_post()
+
+    def requests_of(login: str | None) -> list[str]:
+        page = visit(login)
+        urls: list[str] = []
+        page.on("request", lambda request: urls.append(request.url))
+        with page.expect_response(re.compile("/likes/v1/events")):
+            page.goto(f"/?p={post}")
+        expect(count(page)).to_have_text("0")
+        return [url for url in urls if "/likes/v1/" in url or "action=likewise_" in url]
+
+    of_user, of_guest = requests_of("admin"), requests_of(None)
+    assert len(of_guest) <= len(of_user), (of_guest, of_user)
 
 
 @pytest.mark.parametrize("is_cached", [False, True])
@@ -264,6 +308,81 @@ def test_a_post_keeps_its_likes_in_the_trash_until_it_is_deleted(servers: Server
     assert servers.likers(post) == ["1"]
     servers.php("wp_delete_post($arguments[0], true)", post)
     assert servers.ask_node("GET", f"/v1/posts/post%2F{post}") == {"post": f"post/{post}", "likes": 0, "deleted": True}
+
+
+@pytest.mark.parametrize("address", ["http://staging.shop.example", f"{SITE}/staging"])
+def test_a_clone_changes_no_likes(servers: Servers, address: str) -> None:
+    post, user = servers.add_post(), servers.add_user(f"kim{len(address)}")
+    servers.like(post, user)
+    servers.copy_database("wordpress", "clone", SITE, address)
+
+    def in_clone(expression: str, *arguments: object) -> Any:
+        return servers.php(expression, *arguments, constants={"DB_NAME": "clone", "WP_HOME": address})
+
+    assert in_clone("[wp_delete_user($arguments[0]), wp_delete_post($arguments[1], true)->ID]", user, post) == [
+        True,
+        post,
+    ]
+    in_clone("do_action('likewise_retry')")
+    assert servers.likers(post) == [str(user)]
+    assert in_clone("has_action('wp_ajax_likewise_token')") is False, "a user of the clone could like as a real user"
+    notices = in_clone("[wp_set_current_user(1), ob_start(), do_action('admin_notices'), ob_get_clean()][3]")
+    assert "The plugin is off" in notices and address.removeprefix("http://") in notices
+
+    # The owner publishes the clone's settings, but keeps the real users and posts.
+    servers.php('$wpdb->query("REPLACE INTO wp_options (option_name, option_value) $arguments[0]")', DELETIONS_OF_CLONE)
+    assert servers.php("get_option($arguments[0])", f"likewise_delete:users/{user}")
+    servers.php("do_action('likewise_retry')")
+    assert servers.likers(post) == [str(user)]
+    servers.php("wp_delete_user($arguments[0])", user)
+    assert servers.likers(post) == []
+
+
+@pytest.mark.parametrize(("address", "text"), [(None, "Deletions wait"), ("https://old.example", "The plugin is off")])
+def test_deletions_wait_for_the_address_of_the_site(
+    servers: Servers, visit: Visit, address: str | None, text: str
+) -> None:
+    post, user = servers.add_post(), servers.add_user(f"lea{len(text)}")
+    servers.like(post, user)
+    admin = visit("admin")
+    file = servers.settings / "site.url"
+    file.unlink()
+    try:
+        if address:
+            file.write_text(address)
+        servers.php("wp_delete_user($arguments[0])", user)
+        assert servers.likers(post) == [str(user)]
+        admin.goto("/wp-admin/")
+        expect(notice(admin).first).to_contain_text(text)
+        assert ask_route(admin, "token", []).ok == (address is None)
+    finally:
+        file.write_text("HTTPS://127.0.0.1:8000/\n")
+    admin.reload()
+    notice(admin).get_by_role("link", name="Try again").click()
+    expect(notice(admin)).to_have_count(0)
+    assert servers.likers(post) == []
+
+
+@pytest.mark.parametrize("setting", ["WP_PROXY_HOST", "http_proxy"])
+def test_the_token_passes_no_proxy(servers: Servers, monkeypatch: pytest.MonkeyPatch, setting: str) -> None:
+    post = servers.add_post()
+    servers.like(post, 1)
+    with socket.create_server(("127.0.0.1", 0)) as proxy, monkeypatch.context() as environment:
+        proxy.setblocking(False)
+        port = proxy.getsockname()[1]
+        # WordPress uses no proxy for its own host, which here is also that of the node.
+        constants = {"WP_SITEURL": "http://wordpress.example"}
+        if setting == "WP_PROXY_HOST":
+            constants |= {"WP_PROXY_HOST": "127.0.0.1", "WP_PROXY_PORT": str(port)}
+        else:
+            environment.setenv(setting, f"http://127.0.0.1:{port}")
+        servers.php("wp_delete_post($arguments[0], true)->ID", post, constants=constants)
+        with pytest.raises(BlockingIOError):
+            proxy.accept()
+        # Other requests still use the proxy.
+        servers.php("wp_remote_get('http://127.0.0.1:8000/', ['timeout' => 1])", constants=constants)
+        proxy.accept()[0].close()
+    assert servers.likers(post) == []
 
 
 @pytest.mark.parametrize("outage", [Servers.stopped_node, Servers.frozen_node])
