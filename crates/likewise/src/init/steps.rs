@@ -81,7 +81,7 @@ fn dashboard(plan: &Plan) -> String {
              Other users can't read that file, so give the user of your site a copy.\n   \
              A JWT needs the claims \"iss\": \"{}\" and \"aud\": \"likes\",\n   \
              and \"posts\" with the ids of the posts that its user may like.\n   \
-             Give a guest such a JWT without \"sub\", which shows only the counts of those posts.\n   \
+             Give a guest such a JWT without \"sub\", as {{\"token\": null, \"guest\": JWT}}. That JWT shows only counts.\n   \
              The file {} has the token with which your back end deletes posts and erases users.",
             plan.file(plan.key_name()),
             plan.site,
