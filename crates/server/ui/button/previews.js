@@ -18,7 +18,7 @@ function choiceOf(element, kind) {
   const likes = (/** @type {string} */ kind) => [...chosenKinds.values()].filter((chosen) => chosen === kind).length;
   return {
     post: "preview",
-    session: { user, mayWrite: user !== null },
+    session: { user, mayWrite: user !== null, isClosed: () => false },
     chosen: chosenKinds.get(key) ?? null,
     likes,
     /** @type {(kind: string, liked: boolean) => void} */
