@@ -23,7 +23,7 @@ pub struct Address {
     pub path: String,
     /// Whether text follows a `?`. The id ignores that text.
     has_query: bool,
-    /// The text after a `#`, which the id ignores too.
+    /// The text after a `#`. The path leaves that text out, but a button adds a route such as `#/bread` to its id.
     fragment: String,
 }
 
@@ -82,6 +82,12 @@ impl Address {
     /// Whether nothing follows the path.
     pub(crate) const fn is_whole_page(&self) -> bool {
         !self.has_query && self.fragment.is_empty()
+    }
+
+    /// Whether two addresses with the same path may still be two pages, as `/#/bread` and `/#/soup` are.
+    pub(crate) fn differs_in_route(&self, other: &Self) -> bool {
+        let has_route = |it: &Self| it.fragment.contains('/') || it.fragment.starts_with('!');
+        self.fragment != other.fragment && (has_route(self) || has_route(other))
     }
 
     /// Whether the text after the path may select one of several pages, as in `/?p=7` and `/app#/bread`. An anchor such as

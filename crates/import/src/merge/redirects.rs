@@ -67,6 +67,13 @@ fn parse(old_text: &str, new_text: &str) -> Result<[Address; 2], String> {
     let part = match old.path == new.path {
         false if !old.is_whole_page() => old_text,
         false if new.may_select_page() => new_text,
+        true if old.differs_in_route(&new) => {
+            if old.is_whole_page() {
+                new_text
+            } else {
+                old_text
+            }
+        }
         _ => return Ok([old, new]),
     };
     Err(format!(

@@ -67,6 +67,8 @@ fn any_other_list_is_refused_with_the_flag_that_asks_the_site() {
         "^/a$,/b\n",
         "/?p=7,/b\n",
         "/a,/app#/b\n",
+        "/#/a,/#/b\n",
+        "/app,/app#/b\n",
         "/a,/b\u{200b}\n",
     ] {
         let problem = read(file).expect_err(file);
