@@ -75,7 +75,7 @@ for (let done = 1; done < COMMANDS.length; done++) {
 }
 
 test("votes and removals at a node that has missed the copy stay", async (t) => {
-  match(STEPS, /each vote and each removal as a \[dual write\]\S+ that names a choice/);
+  match(STEPS, /each removal as a \[dual write\]\S+ that names a choice.*With one copy, send each vote in that way too/);
   const site = await startWithOldKinds(t);
   const cutOff = new Site(await startNode(t, "--in-memory"), site.shell);
   cutOff.model = site.model;

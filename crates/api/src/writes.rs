@@ -72,8 +72,8 @@ pub struct BulkAnswer {
     pub rejected: u64,
     /// The first 100 rejected lines.
     pub errors: Vec<LineError>,
-    /// The numbers of the first 50,000 lines that have changed nothing, the rejected lines included. Only with
-    /// `list=unchanged`.
+    /// The numbers of the first 50,000 lines that have certainly changed nothing, the rejected lines included. The list
+    /// leaves out a line that a failed node of another shard may have written. Only with `list=unchanged`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unchanged: Option<Vec<u64>>,
 }

@@ -31,6 +31,10 @@ pub(crate) fn run(args: &ImportArgs) -> Result<(), ClientError> {
     let (source, mut analysis) =
         analyze(&args.file, &args.reading, &kinds.clone().unwrap_or_default())?;
     let refused = |fault| unusable(&source, fault);
+    // With `--anew`, the file brings back likes that were stored before.
+    if !args.anew && !args.verify {
+        analysis.check_kinds_for_new_likes().map_err(refused)?;
+    }
     let plan = match args.dry_run && args.json {
         true => preview::json(&analysis, &source).map(|json| format!("{json}\n")),
         false => preview::text(&analysis, &source),

@@ -133,8 +133,7 @@ fn select(
             let at = line.at.map_or_else(|| "-".to_owned(), |at| args.period.shown(at));
             examples.push(format!("{at:<20}  {}", line.describe()));
         }
-        // With the new version itself as `seen`, the line repeats an earlier like, whose time and kind stay as they are.
-        Line { seen: Some(value.length().value() + 2), ..line }.yielding().write(&mut lines);
+        line.raising_to(value.length().value() + 2).yielding().write(&mut lines);
         if lines.len() >= BLOCK_BYTES {
             save(&mut lines)?;
         }

@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 
 use jiff::Timestamp;
 use likewise_access::kinds::KindList;
-use likewise_state::id::IdError;
+use likewise_state::id::Kind;
 
 use crate::analysis::filter::Filter;
 use crate::analysis::history::History;
@@ -83,12 +83,33 @@ impl Analysis {
         if pass.summary.likes == 0 && !(plan.removes_likes && pass.summary.unlikes > 0) {
             return Err(pass.summary.without_likes(layout.unit()));
         }
-        if let Some(error) = &pass.summary.invalid_kind {
-            return Err(refusal(&[doubt_about_kind(error, &plan, &Names::new(&pass.names))]));
-        }
         let mut analysis = Self { layout, plan, pass, now };
         repeats::compare(&mut analysis, source, reading)?;
         Ok(analysis)
+    }
+
+    /// Checks that a node takes new likes of all kinds of the file.
+    ///
+    /// # Errors
+    /// If a kind is an address that needs a colon in front.
+    pub fn check_kinds_for_new_likes(&self) -> Result<(), Fault> {
+        let Pass { summary, names, .. } = &self.pass;
+        let Some(error) = &summary.invalid_kind else { return Ok(()) };
+        let mut doubt = Doubt::new(error.to_string());
+        // A colon in front would change the meaning of the default kind, and of a real choice.
+        let keeps_meaning = |name: &String| {
+            Kind::new(name).is_ok_and(|kind| {
+                kind.check_for_new_like().is_err() || !(kind.is_like() || kind.is_choice())
+            })
+        };
+        if let Some(kind) = self.plan.kind.as_ref().filter(|kind| kind.is_column())
+            && self.plan.map.is_empty()
+            && summary.kinds.keys().all(keeps_meaning)
+        {
+            let prefixed = format!(":{{{}}}", Names::new(names).flag(kind));
+            doubt = doubt.remedy("to put a colon in front of each kind", [("--kind", prefixed)]);
+        }
+        Err(refusal(&[doubt]))
     }
 
     /// The rows that the first pass has rejected.
@@ -152,18 +173,6 @@ impl Analysis {
             }
         }
         Ok(())
-    }
-}
-
-/// The doubt about a kind that takes no new likes, because it needs a colon in front.
-fn doubt_about_kind(error: &IdError, plan: &Plan, names: &Names<'_>) -> Doubt {
-    let doubt = Doubt::new(error.to_string());
-    match plan.kind.as_ref().filter(|kind| kind.is_column() && plan.map.is_empty()) {
-        Some(kind) => {
-            let prefixed = format!(":{{{}}}", names.flag(kind));
-            doubt.remedy("to put a colon in front of each kind", [("--kind", prefixed)])
-        }
-        None => doubt,
     }
 }
 

@@ -75,10 +75,15 @@ impl<'a> Line<'a> {
     }
 
     /// The same line, which leaves any other choice of its user alone. A line outside a group needs no such mark.
+    ///
+    /// The line of a choice names its own version as `seen`. A node then takes it for the repeat of an earlier like, which may
+    /// have any kind.
     #[must_use]
     pub fn yielding(self) -> Self {
-        let is_choice = self.group() != self.kind();
-        Self { replace: is_choice.then_some(false), ..self }
+        if self.group() == self.kind() {
+            return self;
+        }
+        Self { seen: Some(self.version()), replace: Some(false), ..self }
     }
 
     /// Of the lines for one post, group and user, a node keeps the one with the highest rank.

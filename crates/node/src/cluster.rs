@@ -333,12 +333,17 @@ impl Cluster {
         !self.0.members.lock().is_empty()
     }
 
-    /// Whether each other member that this node knows of, even one that is down, has said that it is of another shard.
+    /// Whether no shard has a second node, as far as this node knows. Members that are down count too, and so do members
+    /// that have not told their shard. A single node passes.
     #[must_use]
-    pub fn is_alone_in_shard(&self) -> bool {
+    pub fn has_one_node_per_shard(&self) -> bool {
         let own = &self.0.node.own_shard().shard;
-        let is_of_other_shard = |member: &Member| member.shard.as_ref().is_some_and(|it| it != own);
-        self.0.members.lock().iter().all(is_of_other_shard)
+        let members = self.0.members.lock();
+        members.iter().enumerate().all(|(index, member)| {
+            let is_shared = |other: &Member| other.shard == member.shard;
+            member.shard.as_ref().is_some_and(|shard| shard != own)
+                && !members[..index].iter().any(is_shared)
+        })
     }
 
     /// All known members: this node first, then the others sorted by name, those of its shard before those of other ones.

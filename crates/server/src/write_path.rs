@@ -53,7 +53,7 @@ impl WritePath {
     /// Whether a click always learns of the user's previous click. That is not so in a shard of several nodes with one copy, where both
     /// sides of a split take writes.
     pub(crate) fn finds_each_click(&self) -> bool {
-        self.waits_for_copies || self.cluster.is_alone_in_shard()
+        self.waits_for_copies || self.cluster.has_one_node_per_shard()
     }
 
     /// Whether the client has given up on a click while the process stood still, and may have clicked at another node since.

@@ -126,8 +126,8 @@ impl<'a> Mover<'a> {
         Ok(())
     }
 
-    /// Drops the lines of the moves whose copies don't stand. The answer to a bulk write does not name the lines without
-    /// effect, so this function reads each copy back.
+    /// Drops the lines of the moves whose copies don't stand. A copy without effect may stand already, or may have lost, so
+    /// this function reads each copy back.
     fn keep_confirmed_moves(&mut self) -> Result<(), ClientError> {
         let all_copies = std::mem::take(&mut self.copies);
         let all_removals = std::mem::take(&mut self.removals);

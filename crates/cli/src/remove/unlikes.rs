@@ -85,24 +85,27 @@ impl Request {
         let (answer, attempts) = client.write_lines_counted("/v1/likes?list=unchanged", &unlikes);
         let answer = match answer {
             Ok(answer) => answer,
+            // With such a status, a node refuses a request before its first line.
+            Err(cause @ ClientError::Refused { status, .. })
+                if attempts == 1 && matches!(status.as_u16(), 400 | 401 | 403) =>
+            {
+                return (String::new(), Err(cause));
+            }
             Err(cause) => {
                 progress.unknown += lines;
                 return (saved.concat(), Err(cause));
             }
         };
-        progress.removed += answer.changed.min(lines);
-        if attempts > 1 {
-            // An earlier attempt may have removed the likes that this one has found unchanged.
-            progress.unknown += lines.saturating_sub(answer.changed);
-        } else {
-            let unchanged = answer.unchanged.iter().flatten();
-            let indexes = unchanged.filter_map(|&line| usize::try_from(line).ok()?.checked_sub(1));
-            for index in indexes {
-                if let Some(line) = saved.get_mut(index) {
-                    line.clear();
-                }
+        // After a retry, an earlier attempt may have removed the likes that the last one has found unchanged.
+        let unchanged = answer.unchanged.iter().flatten().filter(|_| attempts == 1);
+        for index in unchanged.filter_map(|&line| usize::try_from(line).ok()?.checked_sub(1)) {
+            if let Some(line) = saved.get_mut(index) {
+                line.clear();
             }
         }
+        let kept = saved.iter().filter(|line| !line.is_empty()).count() as u64;
+        progress.removed += answer.changed.min(kept);
+        progress.unknown += kept.saturating_sub(answer.changed);
         let rejection = answer.errors.first().map(|error| {
             let rejected = counted(answer.rejected, "unlike");
             let cause = sanitized(&error.detail);

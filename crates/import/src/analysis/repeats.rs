@@ -131,11 +131,11 @@ fn merged(
     Some(plan.uses(column, names, &survey.columns[column], doubt))
 }
 
-/// The doubt about a choice that displaces another, if its colon is only that of a custom emoji: `name:ID`.
+/// The doubt about a choice that displaces another, if its colon is only that of a custom emoji: `mxc://…` or `name:ID`.
 fn displaced(line: &Line<'_>, plan: &Plan, names: &Names<'_>) -> Option<Doubt> {
     let kind = plan.kind.as_ref().filter(|kind| kind.is_column() && plan.map.is_empty())?;
     let (group, choice) = line.kind().split_at(line.group().len());
-    let is_emoji = is_digits(choice) && choice.len() > 16;
+    let is_emoji = choice.starts_with("//") || (is_digits(choice) && choice.len() > 16);
     (is_emoji && !plan.is_export).then(|| {
         let problem =
             format!("it would displace a reaction, because a user has one kind in {group}");

@@ -71,18 +71,13 @@ fn double_clicks_raise_no_doubt() {
 
 #[test]
 fn a_custom_emoji_does_not_displace_another() {
-    let table = "post,user,emoji\np,7,party:111111111111111111\np,7,party:111111111111111112\n";
-    let expected = [1, 2].map(|last| format!("p<7 emoji/party:11111111111111111{last}"));
-    let cause = "line 3: it would displace a reaction";
-    assert_eq!(as_advised(table, "--post post --user user", cause), expected);
-    assert!(as_chosen(table, "", cause, "--ids")[1].ends_with("seen 2"));
-}
-
-#[test]
-fn an_address_as_a_kind_needs_a_colon_in_front() {
-    let table = "post,user,emoji\np,7,mxc://chat.example/1\np,8,mxc://chat.example/2\n";
-    let expected = ["p<7 :mxc://chat.example/1", "p<8 :mxc://chat.example/2"];
-    assert_eq!(as_advised(table, "--post post --user user", "is an address"), expected);
+    for group in ["mxc://chat.example/", "party:11111111111111111"] {
+        let table = format!("post,user,emoji\np,7,{group}1\np,7,{group}2\n");
+        let expected = [1, 2].map(|last| format!("p<7 emoji/{group}{last}"));
+        let cause = "line 3: it would displace a reaction";
+        assert_eq!(as_advised(&table, "--post post --user user", cause), expected);
+        assert!(as_chosen(&table, "", cause, "--ids")[1].ends_with("seen 2"));
+    }
 }
 
 #[test]

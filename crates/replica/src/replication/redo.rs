@@ -11,6 +11,9 @@
 //!  │ <─────────── <──────────────────────── Ack
 //! ```
 //!
+//! A [stored unlike](Writes::push_stored_unlike) writes the version 2 in its first run, and so needs a redo only if the
+//! missed like has a greater version.
+//!
 //! An acknowledged click is on a majority of the voters, and the next click waits for a majority too. These two share a
 //! node. So the writer has the previous click, or a voter that acknowledges in time [reports](super::write_set) it. One
 //! redo is enough, because whatever the second round could report is from a click that was not acknowledged before this

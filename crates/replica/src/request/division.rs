@@ -207,6 +207,7 @@ fn join(one: Outcome, other: Outcome) -> Outcome {
         is_new: one.is_new || other.is_new,
         likes: one.likes.saturating_add(other.likes),
         replaced: one.replaced.or(other.replaced),
+        was_resent: one.was_resent || other.was_resent,
     })
 }
 

@@ -9,7 +9,13 @@ use super::*;
 fn done(written: &[(u64, bool, u64)]) -> WriteResult {
     let written = written.iter().map(|&(length, changed, likes)| {
         let value = CausalLength::new(length).unwrap().into();
-        Ok(Written { value, changed, is_new: changed && length % 2 == 1, likes, replaced: None })
+        Ok(Written {
+            value,
+            changed,
+            is_new: changed && length % 2 == 1,
+            likes,
+            ..Written::default()
+        })
     });
     Ok(written.collect())
 }

@@ -195,9 +195,8 @@ fn when_a_link_breaks_only_what_may_be_done_twice_goes_to_another_node() {
     world.cluster.run_for(Duration::from_millis(5));
     world.cluster.disconnect(0, asked);
     assert_eq!(world.cluster.answer(0, without), Answer::Write(Err(OutcomeUnknown(OTHER.into()))));
-    assert!(
-        matches!(world.cluster.answer(0, with), Answer::Write(Ok(done)) if done.outcomes[0].is_ok())
-    );
+    let Answer::Write(Ok(mut done)) = world.cluster.answer(0, with) else { panic!("not written") };
+    assert!(done.outcomes.remove(0).unwrap().was_resent);
     assert_eq!(world.asked(0, 1)[0], other);
     world.cluster.disconnect(0, other);
     assert_eq!(world.like(0, &post, "dan"), Err(ShardUnreachable(OTHER.into())));

@@ -1,6 +1,6 @@
 //! Names of kinds, exclusive kinds, and reads of several kinds and of scopes.
 
-use likewise_harness::command::output;
+use likewise_harness::command::{output, run_with_input};
 use serde_json::{Value, json};
 
 use super::client::{Client, Served};
@@ -299,23 +299,29 @@ fn the_commands_know_kinds_and_prefixes() {
 
 #[test]
 fn an_address_takes_no_new_like_but_a_stored_one_is_imported_read_and_removed() {
-    let (served, folder) = (Served::start(), tempfile::tempdir().unwrap());
+    let served = Served::start();
     let (mut client, url) = (served.client(), format!("http://{}", served.address));
     let path = "/v1/posts/p/likes/ann?kind=https://e.example/cat";
     let detail = client.put(path).problem(400, "invalid-id");
     assert!(detail.contains(r#"as in ":https://e.example/cat""#), "{detail}");
 
-    let file = folder.path().join("likes.jsonl");
-    let import = |line: Value| {
-        std::fs::write(&file, line.to_string()).unwrap();
-        likewise_harness::command::run(&url, &["import", file.to_str().unwrap()])
+    let import = |line: Value, flags: &[&str]| {
+        run_with_input(&url, &[&["import", "-"], flags].concat(), &line.to_string())
     };
-    let mut line =
-        json!({"post": "p", "user": "ann", "kind": "https://e.example/cat", "liked": true});
-    let refused = import(line.clone());
-    assert!(refused.code == Some(1) && refused.stderr.contains("a colon in front"), "{refused:?}");
-    line["seen"] = 1.into();
-    assert_eq!(import(line).code, Some(0));
-    assert_eq!(client.get(path).json()["liked"], true);
+    let row = |user| json!({"post": "p", "user": user, "kind": "https://e.example/cat"});
+    let refused = import(row("ann"), &[]);
+    let is_offered = refused.stderr.contains("--kind ':{kind}'");
+    assert!(refused.code == Some(1) && is_offered, "{refused:?}");
+    assert_eq!(import(row("bob"), &["--kind", ":{kind}"]).code, Some(0));
+    assert_eq!(client.get("/v1/posts/p?kind=:https://e.example/cat").json()["likes"], 1);
+
+    let mut exported = row("ann");
+    exported["liked"] = true.into();
+    exported["seen"] = 1.into();
+    assert_eq!(import(exported, &[]).code, Some(0));
+    let mut suspended = row("cid");
+    suspended["at"] = day(1).into();
+    assert_eq!(import(suspended, &["--anew"]).code, Some(0));
+    assert_eq!(client.get("/v1/posts/p?kind=https://e.example/cat").json()["likes"], 2);
     assert_eq!(client.delete(path).json()["changed"], true);
 }

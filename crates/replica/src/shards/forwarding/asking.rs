@@ -368,8 +368,11 @@ impl Asking {
                 let read = Box::new(Read { slots: open.slots, answer });
                 self.answer(number, Answer::Query(Ok(Lookup::Answered(read))), now);
             }
-            Some(Reply::Written(outcomes)) if is_write => {
-                self.answer(number, Answer::written(outcomes), now)
+            Some(Reply::Written(mut outcomes)) if is_write => {
+                for written in outcomes.iter_mut().flatten() {
+                    written.was_resent = open.may_be_done;
+                }
+                self.answer(number, Answer::written(outcomes), now);
             }
             Some(Reply::Overloaded) => self.fail(number, Failure::Overloaded),
             Some(Reply::NotReady) => {

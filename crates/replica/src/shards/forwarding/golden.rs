@@ -310,8 +310,7 @@ fn writes_keep_their_bytes() {
 
 #[test]
 fn replies_keep_their_bytes() {
-    let written =
-        Written { value: value(), changed: true, is_new: false, likes: 5, replaced: None };
+    let written = Written { value: value(), changed: true, likes: 5, ..Written::default() };
     reply("Written", Reply::Written(vec![Ok(written.clone())]));
     let switched = Written { replaced: Some("vote:up".into()), ..written };
     reply("Written-replaced", Reply::Written(vec![Ok(switched)]));

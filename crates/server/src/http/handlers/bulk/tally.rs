@@ -86,7 +86,9 @@ impl Tally {
                     } else {
                         let is_void = click.seen.is_some_and(|seen| written.is_void(seen));
                         self.void += u64::from(is_void && anew != Some(Anew::All));
-                        self.list_as_unchanged(line);
+                        if !written.was_resent {
+                            self.list_as_unchanged(line);
+                        }
                     }
                     api.metrics.count_operation(click.action, Some(written.changed));
                 }

@@ -99,7 +99,7 @@ fn own(operation_id: &str) -> Vec<&'static Problem> {
             &USER_ERASED,
             &BEHIND,
         ],
-        "unlikePost" => vec![&SEEN_TOO_FAR, &FROZEN, &TOO_MANY_KINDS, &BEHIND],
+        "unlikePost" => vec![&SEEN_TOO_FAR, &FROZEN, &BEHIND],
         "likePostClassic" => {
             vec![&UNLISTED_KIND, &FROZEN, &TOO_MANY_KINDS, &POST_DELETED, &USER_ERASED]
         }
