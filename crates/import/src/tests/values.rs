@@ -83,15 +83,15 @@ fn a_custom_emoji_does_not_displace_another() {
 #[test]
 fn the_plan_counts_repeats_and_shows_few_values() {
     let (text, json) = plan(
-        "post,user,kind,ip\np,7,v:a,web\np,7,v:a,web\np,7,v:b,web\np,7,v:a,web\np,8,like,ios\n",
-        "--ignore ip",
+        "post,user,kind,ip\np,7,v:a,::1\np,7,v:a,::1\np,7,v:b,::1\np,7,v:a,::1\np,8,like,::2\n",
+        "",
     );
-    assert!(text.contains("\n  ignored: ip has \"web\", \"ios\"\n"), "{text}");
+    assert!(text.contains("\n  ignored: ip has \"::1\", \"::2\"\n"), "{text}");
     assert!(text.ends_with("repeat an earlier row: 1\n  rows that displace an earlier row: 2\n"));
     assert_eq!((&json["repeated"], &json["displaced"]), (&1.into(), &2.into()));
-    assert_eq!(json["ignored_values"], serde_json::json!({ "ip": ["web", "ios"] }));
+    assert_eq!(json["ignored_values"], serde_json::json!({ "ip": ["::1", "::2"] }));
     let many = String::from_iter((1..12).map(|row| format!("p,{row},{row}\n")));
-    assert!(!plan(&format!("post,user,ip\n{many}"), "--ignore ip").0.contains("ignored: "));
+    assert!(!plan(&format!("post,user,ip\n{many}"), "").0.contains("ignored: "));
 }
 
 #[test]
