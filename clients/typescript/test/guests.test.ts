@@ -3,7 +3,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { test } from "node:test";
 
-import type { Page } from "playwright-core";
+import type { Page, Route } from "playwright-core";
 
 import { click, looksClosed, open, shows } from "./browser.js";
 import { eventually } from "./nodes.js";
@@ -40,6 +40,30 @@ test("a guest is asked to log in unless the post is closed, and sends no write",
   for (const post of posts) await click(page, `[post=${post}]`, "Like");
   deepEqual(await page.getByRole("alert").allTextContents(), ["Log in to like this", "Likes are closed", "Log in to like this"]);
   ok(!site.proxy.requests.some((line) => line.startsWith("PUT")));
+});
+
+test("a guest who clicks before the JWT has arrived still sees the request to log in", async (t) => {
+  const site = await startPrivateSite(t);
+  Object.assign(site, { user: null, tokenStatus: 503 });
+  const page = await open(t, site.pageWith(buttons(["bread"], 'user=""')));
+  await click(page, "[post=bread]", "Like");
+  site.tokenStatus = 200;
+  await hasCounts(page, "0");
+  deepEqual(await page.getByRole("alert").allTextContents(), ["Log in to like this"]);
+});
+
+test("a guest's JWT that the node refuses is replaced", async (t) => {
+  const site = await startPrivateSite(t);
+  site.user = null;
+  const page = await open(t, "about:blank");
+  const forge = async (route: Route) => {
+    const answer = await (await route.fetch()).json();
+    await route.fulfill({ json: { ...answer, guest: answer.guest.replace(/[^.]+$/, "forged") } });
+  };
+  await page.route(/token/, forge, { times: 1 });
+  await page.goto(site.pageWith(buttons(["bread"])));
+  await hasCounts(page, "0");
+  equal(site.askedPosts.length, 2);
 });
 
 test("a guest gets a JWT for a later post, and the user's likes after a login", async (t) => {

@@ -4,7 +4,7 @@ import { isWorthRetrying } from "./errors.js";
 import { isDenial } from "./session.js";
 
 /**
- * The default of each label, and the label that stands in for it. A page that has translated only the second one should
+ * The default of each label, and the labels that stand in for it. A page that has translated only one of those should
  * not show English.
  */
 const LABELS = {
@@ -13,7 +13,7 @@ const LABELS = {
   saving: ["Saving. Keep this page open.", "waiting"],
   error: ["Not saved. Try again."],
   refused: ["Not saved. Likes are unavailable.", "error"],
-  closed: ["Likes are closed", "refused"],
+  closed: ["Likes are closed", "refused", "error"],
 };
 
 /**
@@ -21,8 +21,9 @@ const LABELS = {
  * @param {keyof typeof LABELS} name
  */
 export function labelOf(element, name) {
-  const [text = "", standIn = name] = LABELS[name];
-  return element.getAttribute(`label-${name}`) ?? element.getAttribute(`label-${standIn}`) ?? text;
+  const [text = "", ...standIns] = LABELS[name];
+  const given = [name, ...standIns].map((other) => element.getAttribute(`label-${other}`));
+  return given.find((label) => label !== null) ?? text;
 }
 
 /**
