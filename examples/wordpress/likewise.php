@@ -36,7 +36,7 @@ const RETRY_SECONDS = 300;
 const FAILED_ROUNDS_MAX = 288;
 // Each deletion has an option of its own, so that two requests can't overwrite each other's deletions.
 const DELETION_OPTION_PREFIX = 'likewise_delete:';
-// The value of such an option, unless the value is the address of the site that has made the deletion.
+// The value of such an option, unless the value is the mark of the site that has made the deletion.
 const FROM_INSTALLED_SITE = '1';
 
 // The sites of a network have the same ids for different posts.
@@ -82,6 +82,12 @@ function own_address(): string
     // The first call comes before the plugins that give each language another address.
     static $address;
     return $address ??= plain_address((string) get_option('home'));
+}
+
+/** A hash of the address, because the tools that publish a clone replace the address itself in the database. */
+function own_mark(): string
+{
+    return hash('sha256', own_address());
 }
 
 /** Removes the scheme and the last slash. The path stays, because some clones are in a folder of the real site. */
@@ -333,7 +339,7 @@ function delete_post(int|string $id, WP_Post $post): void
 function queue_deletion(string $path): void
 {
     // The database of a clone may be copied to the real site, so a deletion that may be from a clone names its site.
-    $site = installed_address() === own_address() ? FROM_INSTALLED_SITE : own_address();
+    $site = installed_address() === own_address() ? FROM_INSTALLED_SITE : own_mark();
     update_option(DELETION_OPTION_PREFIX . $path, $site, false);
     if (!is_clone()) {
         schedule_retry();
@@ -357,7 +363,7 @@ function waiting_deletions(): array
             ORDER BY option_id LIMIT %d",
         $wpdb->esc_like(DELETION_OPTION_PREFIX) . '%',
         FROM_INSTALLED_SITE,
-        own_address(),
+        own_mark(),
         DELETIONS_PER_ROUND_MAX,
     ));
 }

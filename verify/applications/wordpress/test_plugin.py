@@ -331,7 +331,8 @@ def test_a_clone_changes_no_likes(servers: Servers, address: str) -> None:
 
     # The owner publishes the clone's settings, but keeps the real users and posts.
     servers.php('$wpdb->query("REPLACE INTO wp_options (option_name, option_value) $arguments[0]")', DELETIONS_OF_CLONE)
-    assert servers.php("get_option($arguments[0])", f"likewise_delete:users/{user}")
+    mark = servers.php("get_option($arguments[0])", f"likewise_delete:users/{user}")
+    assert mark and address.removeprefix("http://") not in mark, "a search and replace would make it the real site's"
     servers.php("do_action('likewise_retry')")
     assert servers.likers(post) == [str(user)]
     servers.php("wp_delete_user($arguments[0])", user)
