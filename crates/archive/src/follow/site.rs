@@ -27,15 +27,26 @@ fn try_to_record(target: &Target, nodes: &dyn Source) -> Result<(), ArchiveError
     if record.site.has_any(&[token]) || !record.is_released {
         return Ok(());
     }
-    if !record.site.is_empty() && !has_only_own_series(target, nodes)? {
+    if !may_claim(target, nodes, &record)? {
+        if record.site.is_empty() {
+            target.log(format!(
+                "warning: {target} has the series of another cluster, so this follower does not note which site the target \
+                 belongs to, and a node of any site could restore it; give each cluster its own target"
+            ));
+        }
         return Ok(());
     }
     record.site.add(&[token]);
     target.write_top(writer::NAME, record.to_bytes(), None)
 }
 
-/// Tells a follower with a new token from the follower of a staging cluster, which must not let its nodes in.
-fn has_only_own_series(target: &Target, nodes: &dyn Source) -> Result<bool, ArchiveError> {
+/// Tells the target's own follower, which may have a new token, from the follower of a staging cluster, which must not let
+/// its nodes in.
+fn may_claim(target: &Target, nodes: &dyn Source, record: &Record) -> Result<bool, ArchiveError> {
     let catalog = Catalog::read(target)?;
-    Ok(catalog.clusters.len() == 1 && catalog.own(&nodes.members()?).is_some())
+    Ok(match catalog.clusters.len() {
+        0 => record.site.is_empty(),
+        1 => catalog.own(&nodes.members()?).is_some(),
+        _ => false,
+    })
 }
