@@ -96,15 +96,12 @@ impl Analysis {
         let Pass { summary, names, .. } = &self.pass;
         let Some(error) = &summary.invalid_kind else { return Ok(()) };
         let mut doubt = Doubt::new(error.to_string());
-        // A colon in front would change the meaning of the default kind, and of a real choice.
-        let keeps_meaning = |name: &String| {
-            Kind::new(name).is_ok_and(|kind| {
-                kind.check_for_new_like().is_err() || !(kind.is_like() || kind.is_choice())
-            })
-        };
+        // A colon in front would turn any other kind into a new one, which no button counts.
+        let is_address =
+            |name: &String| Kind::new(name).and_then(Kind::check_for_new_like).is_err();
         if let Some(kind) = self.plan.kind.as_ref().filter(|kind| kind.is_column())
             && self.plan.map.is_empty()
-            && summary.kinds.keys().all(keeps_meaning)
+            && summary.kinds.keys().all(is_address)
         {
             let prefixed = format!(":{{{}}}", Names::new(names).flag(kind));
             doubt = doubt.remedy("to put a colon in front of each kind", [("--kind", prefixed)]);

@@ -3,6 +3,8 @@
 //! The likes of an id move if its addresses lead to one [page](pages), the buttons of that page use another id, and the old
 //! page was not [retired] into that page. Any other id keeps its likes.
 
+use std::collections::BTreeSet;
+
 use indicatif::{ProgressBar, ProgressStyle};
 use likewise_api::wording::{listed, sanitized};
 use likewise_import::merge::page::Page;
@@ -37,8 +39,11 @@ pub(super) fn moves(site: &str, prefix: &str, node: &Client) -> Result<Vec<Pair>
     let bar =
         ProgressBar::new(liked.len() as u64).with_style(style.expect("the template is valid"));
     let mut moves = Moves::new();
+    let mut with_button = BTreeSet::new();
     for path in bar.wrap_iter(liked.keys()) {
-        match site.page_of(path)?.and_then(|page| new_path(path, page, prefix)) {
+        let page = site.page_of(path)?;
+        with_button.extend(page.iter().filter(|it| !it.ids.is_empty()).map(|it| it.path.clone()));
+        match page.and_then(|page| new_path(path, page, prefix)) {
             Ok(new) => moves.extend(new.map(|new| (path.clone(), new))),
             Err(reason) => {
                 let remedy = if path.contains('?') { WITH_QUERY } else { "" };
@@ -49,7 +54,7 @@ pub(super) fn moves(site: &str, prefix: &str, node: &Client) -> Result<Vec<Pair>
     bar.finish_and_clear();
     site.finish()?;
 
-    for (old, reason) in retired::find(&moves, &liked, node, prefix)? {
+    for (old, reason) in retired::find(&moves, &with_button, &liked, node, prefix)? {
         let new = moves.remove(&old).expect("only a page that leads elsewhere is retired");
         note(&sanitized(&format!(
             "skipped /{old}: it leads to /{new}, which {reason}; if both are one page, merge their ids without --page"

@@ -13,9 +13,11 @@ use crate::merge::site::liked::{self, Liked};
 /// The new path for each old path.
 pub(super) type Moves = BTreeMap<String, String>;
 
-/// The old paths whose pages may have been retired, each with the reason.
+/// The old paths whose pages may have been retired, each with the reason. `with_button` has the paths of the pages whose HTML
+/// has a button. It is empty for a site whose script adds the buttons.
 pub(super) fn find(
     moves: &Moves,
+    with_button: &BTreeSet<String>,
     liked: &Liked,
     node: &Client,
     prefix: &str,
@@ -35,6 +37,8 @@ pub(super) fn find(
             "has moved too"
         } else if name_of(old) == name_of(new) {
             continue;
+        } else if !with_button.is_empty() && !with_button.contains(new) {
+            "has no like button"
         } else if new.is_empty() || folders.contains(new.as_str()) {
             "may be a list of pages"
         } else if arrivals[new.as_str()].len() > 1 {

@@ -312,6 +312,8 @@ fn an_address_takes_no_new_like_but_a_stored_one_is_imported_read_and_removed() 
     let refused = import(row("ann"), &[]);
     let is_offered = refused.stderr.contains("--kind ':{kind}'");
     assert!(refused.code == Some(1) && is_offered, "{refused:?}");
+    let mixed = import(json!([row("ann"), {"post": "p", "user": "ann", "kind": "👍"}]), &[]);
+    assert!(mixed.code == Some(1) && !mixed.stderr.contains("--kind"), "{mixed:?}");
     assert_eq!(import(row("bob"), &["--kind", ":{kind}"]).code, Some(0));
     assert_eq!(client.get("/v1/posts/p?kind=:https://e.example/cat").json()["likes"], 1);
 

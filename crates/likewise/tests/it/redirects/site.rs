@@ -94,7 +94,11 @@ fn likes_go_to_the_id_that_the_button_of_the_final_page_uses() {
         "/old/soup" => redirect("/soup?from=old"),
         "/soup?from=old" => page("https://example.com/posts/soup/"),
         "/tea" => redirect("/post.php?id=3"),
-        "/post.php?id=3" => page("/post.php?id=3"),
+        "/post.php?id=3" => html(
+            r#"<link rel="canonical" href="/post.php?id=3"><like-button page="blog/"></like-button>"#,
+        ),
+        "/gone" => redirect("/404.html"),
+        "/404.html" => html("<title>Not found</title>"),
         "/pie.html" => page("/pie"),
         "/pinned" => redirect("/new/pinned"),
         "/new/pinned" => html(r#"<like-button page="blog/" href="/pinned"></like-button>"#),
@@ -104,7 +108,7 @@ fn likes_go_to_the_id_that_the_button_of_the_final_page_uses() {
     });
     let paths = ["bread.html", "old/soup", "tea", "pie.html", "pinned"];
     let moves = ["old/soup>posts/soup", "pie.html>pie", "tea>post.php?id=3"];
-    check(&site, &paths, &moves, &["other"]);
+    check(&site, &paths, &moves, &["gone", "other"]);
 }
 
 #[test]

@@ -71,8 +71,8 @@ pub(crate) async fn like(call: Call<'_>) -> Result<Response, ApiError> {
 /// Unlikes a post.
 ///
 /// Retrying is as safe as for a like. Unliking a post that the user does not like is not an error, and reports no change.
-/// On a single node or with voters, such an unlike is stored all the same, so that an import can't undo it. That does
-/// not hold for a choice such as `vote:up`, or with `seen=0`.
+/// On a single node or with voters, such an unlike is stored all the same, so that the import of a table can't undo it.
+/// That does not hold for a choice such as `vote:up`, for a group, or with `seen=0`.
 ///
 /// With a group such as `vote:` as `kind`, it removes whichever choice the user has. The response then has the `version`
 /// and the `likes` of the whole group, and names the removed choice as `replaced`.
