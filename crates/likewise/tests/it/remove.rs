@@ -227,7 +227,7 @@ fn a_removal_takes_exactly_the_selected_likes_that_nobody_has_changed_since() {
 #[test]
 fn the_file_keeps_the_likes_that_a_request_without_an_answer_may_have_removed() {
     // With a second URL, the command repeats the request, and otherwise it fails.
-    for (has_second_url, code) in [(true, 0), (false, 1)] {
+    for (has_second_url, code) in [(true, 0), (false, 3)] {
         let (node, folder) =
             (Node::start("unused".as_ref(), &["--in-memory"]), tempfile::tempdir().unwrap());
         output(&node.url, &["like", "bread", "ann"]);
