@@ -22,7 +22,7 @@ CALLS: list[tuple[str, str, str, dict[str, Any]]] = [
     ("state", "p ann", "GET posts p likes ann", READ),
     ("count", "p", "GET posts p", READ),
     ("user", "ann", "GET users ann", {"kind": "like"}),
-    ("total", "", "GET total", {"prefix": None, "kind": "like"}),
+    ("total", "", "GET total", {"prefix": None, "kind": "like", "since": None, "until": None}),
     ("history", "p", "GET posts p history", {"kind": "like", "since": "30d", "step": "1d", "tz": None}),
     ("likers", "p", "GET posts p likes", {**PERIOD, "consistency": "local"}),
     ("liked", "ann", "GET users ann likes", {**PERIOD, "prefix": None}),

@@ -126,11 +126,11 @@ class Writes(BothClients):
     def test_only_the_latest_versions_are_remembered(self) -> None:
         likes = self.client(self.between.url, versions_max=2)
         for post in "abc":
-            likes.like(post, "ann")
+            likes.like(post, "ann", seen=2)
         self.between.requests.clear()
         for post in "cba":
             self.assertFalse(likes.unlike(post, "ann")["liked"])
-        self.assertEqual([request[-1] for request in self.between.requests], ["1", "1", "0", "1"])
+        self.assertEqual([request[-1] for request in self.between.requests], ["3", "3", "1", "3"])
 
     def test_a_version_from_a_replaced_cluster_is_forgotten(self) -> None:
         likes = self.client(self.server.url, self.node().url, retry_for=0)

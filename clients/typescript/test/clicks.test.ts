@@ -176,11 +176,11 @@ test("the client remembers the latest 10,000 likes", async (t) => {
   const likes = new Likewise(proxy.url);
   for (let first = 0; first <= 10_000; first += 1000) {
     const posts = Array.from({ length: Math.min(1000, 10_001 - first) }, (_, index) => first + index);
-    await likes.write(posts.map((post) => ({ post, user: "ann" })));
+    await likes.write(posts.map((post) => ({ post, user: "ann", seen: 2 })));
     await likes.query(posts, { user: "ann" });
   }
   proxy.requests = [];
   await likes.unlike(1, "ann");
   await likes.unlike(0, "ann");
-  deepEqual(proxy.requests.map((request) => request.slice(-6)), ["seen=1", "seen=0", "seen=1"]);
+  deepEqual(proxy.requests.map((request) => request.slice(-6)), ["seen=3", "seen=1", "seen=3"]);
 });

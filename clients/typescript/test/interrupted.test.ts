@@ -18,8 +18,13 @@ async function start(t: TestContext, body: string) {
   return { likes: new Likewise(node.url), node, proxy, page };
 }
 
-/** A response after which a click fails at once. */
-const UNAVAILABLE = { status: 429, headers: { "Retry-After": "3600", "Access-Control-Allow-Origin": "*", "Access-Control-Expose-Headers": "*" } };
+/** A node's response after which a click fails at once. */
+const UNAVAILABLE = {
+  status: 429,
+  contentType: "application/problem+json",
+  headers: { "Retry-After": "3600", "Access-Control-Allow-Origin": "*", "Access-Control-Expose-Headers": "*" },
+  body: JSON.stringify({ type: "/problems/over-budget", detail: "the budget is used up" }),
+};
 
 test("the message of a failed click goes away when the click turns out to have arrived", async (t) => {
   const { likes, page } = await start(t, BUTTON);

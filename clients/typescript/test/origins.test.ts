@@ -98,12 +98,10 @@ test("a redirected click that voters confirm succeeds only if it is stored", asy
   equal(await page.evaluate(like, 0), false, "a void click is no failure");
 });
 
-test("a click that a redirect has turned into a GET fails at once", async (t) => {
+test("a click that a redirect has turned into a GET waits, and the console names the redirect", async (t) => {
   const { proxy, page } = await start(t);
-  Object.assign(proxy, { faulty: /^PUT/, faults: [303, 303] });
+  Object.assign(proxy, { faulty: /^PUT/, faults: [303] });
   await click(page, "#a", "Upvote");
-  await eventually(async () => match(await page.title(), /redirects to http.*\/likes\/ann/));
-  await logs(page, /redirects to http/);
-  await shows(page, "#a", "Upvote: 0 Downvote: 0");
-  equal(proxy.faults.length, 1);
+  await logs(page, /a click waits: .* redirects to http.*\/likes\/ann/);
+  await eventually(async () => equal((await new Likewise(proxy.target).state("p", "ann", { kind: "vote:up" })).liked, true));
 });

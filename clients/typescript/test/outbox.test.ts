@@ -171,6 +171,30 @@ test("a stored click outlasts whatever a proxy answers, on its own page and on t
   }
 });
 
+test("a waiting click outlasts a proxy that also answers for the token URL", async (t) => {
+  const site = await startSite(t);
+  const page = await open(t, "about:blank");
+  for (const status of [401, 403, 404]) {
+    const post = `p${status}`;
+    await page.goto(site.pageWith(button(post, 'user="ann"')));
+    await hasCount(page);
+    site.proxy.faulty = /^PUT/;
+    site.fail(502);
+    await click(page, "like-button", "Like");
+    await page.locator("like-button[state=waiting]").waitFor();
+    const refusal = page.waitForResponse((response) => response.url().includes("like-token") && response.status() === status);
+    site.tokenStatus = status;
+    site.fail(401);
+    await refusal;
+    // The replay asks for a token too, so the click has ended its own attempts by the second refusal.
+    await page.waitForResponse((response) => response.url().endsWith(`like-token?post=${post}`));
+    site.tokenStatus = 200;
+    site.fail();
+    await page.goto(site.pageWith(button("soup", 'user="ann"')));
+    await eventually(async () => deepEqual(await site.likers(post), ["ann"]));
+  }
+});
+
 test("a click arrives although the site clears the storage, and no longer looks as if it outlived the page", async (t) => {
   const site = await startSite(t);
   const page = await open(t, site.pageWith(button("cake")));

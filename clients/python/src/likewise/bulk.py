@@ -36,8 +36,9 @@ class BulkWrite:
         for name in ("accepted", "changed", "void", "rejected"):
             self.report[name] += part.get(name, 0)
         for error in part["errors"][: ERRORS_MAX - len(self.report["errors"])]:
-            detail = self._batch[error["line"] - 1].flaw or error["detail"]
-            self.report["errors"].append({**error, "line": self._lines_sent + error["line"], "detail": detail})
+            error["detail"] = self._batch[error["line"] - 1].flaw or error["detail"]
+            error["line"] += self._lines_sent
+            self.report["errors"].append(error)
         self._lines_sent += len(self._batch)
         self._batch = []
 

@@ -474,6 +474,5 @@ function redirectError(response, url, location) {
   response.body?.cancel().catch(() => {});
   const message = `${url.origin} redirects to ${location ?? "another URL"}; give the client the final URL of the node`;
   const error = new LikewiseError(message, { status: response.status });
-  error.isTemporary = false;
-  return error;
+  return Object.assign(error, { isTemporary: false, isRedirect: true });
 }
