@@ -50,7 +50,10 @@ impl<'a> Fixes<'a> {
             lines.push(Line { liked: false, seen: Some(version), at: None, ..owned(removed) });
         }
         if let Some(wanted) = wanted {
-            lines.push(owned(wanted).raising_to(version.next_multiple_of(2) + 1));
+            let like = owned(wanted).raising_to(version.next_multiple_of(2) + 1);
+            // Unless the fix is to replace another choice, such a choice can only come from a later click.
+            let replaces_choice = exported.is_some_and(|line| line.kind() != wanted.kind());
+            lines.push(if replaces_choice { like } else { like.yielding() });
         }
         if !lines.is_empty() {
             self.waiting.push(lines);

@@ -73,7 +73,8 @@ impl Summary {
         }
         self.likes += 1;
         // As at the node, only a line with an odd `seen` repeats a stored like, whose kind may be any.
-        if self.invalid_kind.is_none() && line.kind.is_some() && line.seen.unwrap_or(0) % 2 == 0 {
+        let is_new = line.seen.is_none_or(|seen| seen.is_multiple_of(2));
+        if self.invalid_kind.is_none() && line.kind.is_some() && is_new {
             self.invalid_kind = Kind::new(line.kind()).and_then(Kind::check_for_new_like).err();
         }
         match line.at.map(|at| at.0) {
