@@ -60,7 +60,9 @@ const WRITE_YIELDING: u8 = 3;
 #[must_use]
 pub fn is_read_or_reply(message: &[u8]) -> bool {
     match message {
-        [FORWARD, questions @ ..] => !matches!(first_item(questions), None | Some([WRITE, ..])),
+        [FORWARD, questions @ ..] => {
+            !matches!(first_item(questions), None | Some([WRITE | WRITE_YIELDING, ..]))
+        }
         other => other.first() == Some(&FORWARDED),
     }
 }
@@ -120,7 +122,7 @@ impl Question {
 
     /// Whether it writes.
     pub(crate) fn is_write(&self) -> bool {
-        self.bytes[0] == WRITE
+        matches!(self.bytes[0], WRITE | WRITE_YIELDING)
     }
 
     /// A query about the posts in some slots.
@@ -371,6 +373,20 @@ mod tests {
     use likewise_state::length::{Action, CausalLength};
 
     use super::*;
+
+    #[test]
+    fn each_form_of_a_click_arrives_as_it_was_sent() {
+        let (like, vote) =
+            (Like::new("p", "like", "u").unwrap(), Like::new("p", "v:a", "u").unwrap());
+        let (mut stored, mut yielding) = (Writes::default(), Writes::default());
+        stored.push_stored_unlike(like, None);
+        yielding.push_yielding(vote, Action::Like, CausalLength::LIKED_ONCE, None);
+        for (writes, first_byte) in [(stored, WRITE), (yielding, WRITE_YIELDING)] {
+            let question = Question::write(&writes, Slots::ALL);
+            assert!(question.is_write() && question.bytes[0] == first_byte);
+            assert_eq!(Received::decode(&question.bytes), Ok(Received::Write(writes)));
+        }
+    }
 
     #[test]
     fn only_writes_that_may_be_done_twice_are_repeatable() {

@@ -22,6 +22,10 @@ const TIMED_LIKE: &str =
 /// sent without parameters: see [`unlisted_reads`].
 const REQUESTS: &[(&str, usize)] = &[
     (TIMED_LIKE, 20),
+    (
+        r#"POST /v1/likes {"post":"<post>","user":"<user>","kind":"<kind>","seen":0,"at":"<time>","replace":false}"#,
+        3,
+    ),
     ("PUT /v1/posts/<post>/likes/<user>?kind=<kind>", 8),
     (r#"POST /like?kind=<kind> {"post":"<post>","user":"<user>"}"#, 2),
     ("DELETE /v1/posts/<post>/likes/<user>?kind=<kind>", 3),
