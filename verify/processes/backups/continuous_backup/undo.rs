@@ -63,7 +63,7 @@ fn a_mistake_that_is_not_saved_yet_is_undone_and_a_second_run_changes_nothing() 
     let site = Site::new();
     let since = site.save(&site.follow(&[]), &["like p ann --kind vote:down", "like q ann"]);
     let table = "post,user,kind\np,ann,vote:up\np,bob,vote:up\n";
-    assert_eq!(run_with_input(&site.node.url, &["import", "-"], table).code, Some(0));
+    assert_eq!(run_with_input(&site.node.url, &["import", "-", "--again"], table).code, Some(0));
     site.write(&["delete q"]);
     for changes in [[2, 1], [0, 0]] {
         let found = [("import - --json", table), ("deletions --json", "")].map(|(words, input)| {

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use likewise_harness::bucket::Bucket;
 use likewise_harness::command::run;
 use likewise_harness::site::{Site, TICK_FLAG, pieces, set_flag, target};
-use likewise_harness::wait::TIMEOUT;
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_harness::writes::{monday, tuesday, wednesday};
 
 use super::in_bucket::{WRITER, assert_restores, is_for_piece, save, series, site_in};
@@ -72,8 +72,11 @@ fn a_node_has_no_restore_point_until_it_has_replaced_the_series() {
     site.write(tuesday());
     let last_success = "likewise_backup_last_success_timestamp_seconds";
     site.node().wait_for_metric(last_success, TIMEOUT, |time| time < 1.0);
-    let text = run(&site.node().url, &["check"]).stdout;
-    assert!(!text.contains("restore point was stored"), "{text}");
+    // A node renews its facts for the check once a second.
+    wait_until("the check knows no restore point", TIMEOUT, || {
+        let text = run(&site.node().url, &["check"]).stdout;
+        check(text.contains("No restore point is known"), || text)
+    });
 
     let broken = series(&bucket.objects());
     is_full.store(false, Ordering::Relaxed);

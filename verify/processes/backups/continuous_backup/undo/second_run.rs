@@ -17,7 +17,7 @@ fn a_second_undo_of_an_import_keeps_the_right_file_and_later_clicks() {
     for saves_undo in SAVES_UNDO {
         let site = Site::new();
         let since = site.save(&site.follow(&[]), &["like p ann --kind vote:down"]);
-        import(&site, &[], wrong);
+        import(&site, &["--again"], wrong);
         site.save(&site.follow(&[]), &[]);
         assert_eq!(site.undo("import -", [&since, "0s"], wrong).code, Some(0));
         if saves_undo {
