@@ -208,6 +208,7 @@ fn join(one: Outcome, other: Outcome) -> Outcome {
         likes: one.likes.saturating_add(other.likes),
         replaced: one.replaced.or(other.replaced),
         was_resent: one.was_resent || other.was_resent,
+        is_blind: one.is_blind || other.is_blind,
     })
 }
 

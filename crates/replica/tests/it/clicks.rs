@@ -193,7 +193,8 @@ fn a_stored_unlike_beats_an_imported_like_at_every_level_and_reports_no_change()
 fn a_stored_unlike_removes_each_like_that_its_node_has_missed() {
     for (missed, version) in [(LIKED, 2), (&[UNLIKED, LIKED].concat(), 4)] {
         let mut cluster = after_missed(missed);
-        commit(&mut cluster, LAGGING, stored_unlike("like", None)).unwrap();
+        let removal = commit(&mut cluster, LAGGING, stored_unlike("like", None));
+        assert_eq!(summary(removal), (version, true, 0));
         assert_eq!(final_version(&mut cluster, "like").value(), version);
     }
 }
