@@ -102,7 +102,8 @@ impl FileKind {
         bytes: &[u8],
         mut take: impl FnMut(usize, &str) -> Result<(), String>,
     ) -> Option<AccessFileError> {
-        let mut invalid = Vec::new();
+        let mut shown = Vec::new();
+        let mut invalid = 0;
         for (number, line) in (1..).zip(bytes.split(|&byte| byte == b'\n')) {
             let taken = match std::str::from_utf8(line).map(str::trim) {
                 Ok(line) if line.is_empty() || line.starts_with('#') => Ok(()),
@@ -111,17 +112,19 @@ impl FileKind {
                     Err("is not UTF-8 text; check the path, or save the file as UTF-8".into())
                 }
             };
-            if let Err(problem) = taken {
-                invalid.push((number, problem));
+            let Err(problem) = taken else { continue };
+            invalid += 1;
+            if shown.len() < LINES_SHOWN_MAX {
+                shown.push((number, problem));
             }
         }
-        let ((first, problem), others) = invalid.split_first()?;
+        let ((first, problem), others) = shown.split_first()?;
         let mut problems = vec![problem.clone()];
-        for (number, problem) in others.iter().take(LINES_SHOWN_MAX - 1) {
+        for (number, problem) in others {
             problems.push(format!("line {number} {problem}"));
         }
-        if invalid.len() > LINES_SHOWN_MAX {
-            problems.push(format!("in all, {} lines are invalid", invalid.len()));
+        if invalid > LINES_SHOWN_MAX {
+            problems.push(format!("in all, {invalid} lines are invalid"));
         }
         Some(self.wrong_at(file, format!("line {first}"), problems.join("; ")))
     }
