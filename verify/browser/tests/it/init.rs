@@ -25,8 +25,6 @@ use crate::{accessibility, screenshots};
 struct Server {
     /// The origin of the owner's site.
     site: String,
-    /// The address of the node behind Caddy.
-    node: String,
     /// The address of the dashboard behind Caddy.
     dashboard: String,
     _processes: [Process; 2],
@@ -74,8 +72,8 @@ impl Server {
             check(status == 200, || format!("{status} {body}"))
         });
         let [_, site, "--at", dashboard] = *form else { panic!("{form:?} names no dashboard") };
-        let [site, node, dashboard] = [site, node, dashboard].map(str::to_owned);
-        Self { site, node, dashboard, _processes: processes, folder }
+        let [site, dashboard] = [site, dashboard].map(str::to_owned);
+        Self { site, dashboard, _processes: processes, folder }
     }
 
     fn file(&self, name: &str) -> PathBuf {
@@ -105,7 +103,8 @@ impl Server {
         fs::create_dir(self.file("pages").join(tag)).unwrap();
         fs::write(self.file("pages").join(tag).join("index.html"), html).unwrap();
         browser.open(&format!("{}/{tag}/", self.site));
-        click_the_snippet(browser, tag, &self.node, post);
+        let token = fs::read_to_string(self.file("settings/admin.token")).unwrap();
+        click_the_snippet(browser, tag, &self.dashboard, post, Some(token.trim()));
     }
 
     /// Opens "Add to your site", on which only votes need another setting, and returns the snippet for reactions.

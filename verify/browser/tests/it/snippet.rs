@@ -1,8 +1,9 @@
 //! The snippets of an empty node and of the page "Add to your site", pasted into a page of another origin.
 
 use likewise_harness::binary::{keygen, run};
-use likewise_harness::client::{agent, get};
+use likewise_harness::client::agent;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
+use serde_json::Value;
 
 use crate::browser::{Browser, ENTER, browse};
 use crate::dashboard::{log_in, node_with_token};
@@ -20,15 +21,27 @@ pub(crate) fn flags(browser: &Browser) -> String {
     browser.script(all, vec![]).unwrap().as_str().unwrap().to_owned()
 }
 
-/// Clicks the element of the open page, and waits until the node has the first like of this post.
-pub(crate) fn click_the_snippet(browser: &Browser, tag: &str, node: &str, post: &str) {
+/// Clicks the element of the open page, and waits until the node has the first like of this post. A node whose
+/// counts are not public needs a `token`.
+pub(crate) fn click_the_snippet(
+    browser: &Browser,
+    tag: &str,
+    node: &str,
+    post: &str,
+    token: Option<&str>,
+) {
     let has_count = "return /\\d/.test(document.querySelector(arguments[0]).shadowRoot?.querySelector('[part=count]')?.textContent)";
     wait_until("the element shows a count", TIMEOUT, || {
         check(browser.script(has_count, vec![tag.into()])? == true, String::new)
     });
     browser.click_within(tag, "[aria-pressed]");
     wait_until("the node has the like", TIMEOUT, || {
-        let post = get(&format!("{node}/v1/posts/{post}?kind=*"))?;
+        let mut request = agent(TIMEOUT).get(format!("{node}/v1/posts/{post}?kind=*"));
+        if let Some(token) = token {
+            request = request.header("Authorization", format!("Bearer {token}"));
+        }
+        let body = request.call().and_then(|mut answer| answer.body_mut().read_to_string());
+        let post: Value = serde_json::from_str(&body.map_err(|it| it.to_string())?).unwrap();
         check(post["likes"] == 1, || post.to_string())
     });
 }
@@ -48,7 +61,7 @@ fn assert_that_the_snippet_works(browser: &Browser, site: &Site, tag: &str) {
     let snippet = snippet.replace(&site.nodes[0].url, &node.url);
     let html = format!("<!doctype html><html lang=en><title>A site</title>{snippet}");
     browser.open(&format!("{}hello", serve_page_with_policy(&html, "script-src *")));
-    click_the_snippet(browser, tag, &node.url, "site%2Fhello");
+    click_the_snippet(browser, tag, &node.url, "site%2Fhello", None);
     // The page would report that the node has stopped.
     browser.open("about:blank");
 }
@@ -126,7 +139,7 @@ fn the_first_snippet_has_the_prefix_that_the_node_demands() {
         browser.wait_for_text("#settings-title", "already set up");
         let html = format!("<!doctype html>{}", browser.text("#snippet").unwrap());
         browser.open(&format!("{}hello", serve_page_with_policy(&html, "script-src *")));
-        click_the_snippet(browser, "like-button", &site.nodes[0].url, "a%22%3Cb%2Fhello");
+        click_the_snippet(browser, "like-button", &site.nodes[0].url, "a%22%3Cb%2Fhello", None);
 
         browser.open(&site.page("button.html"));
         browser.wait_for_text("#post-hint", "with blog/");
