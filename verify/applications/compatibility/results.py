@@ -33,6 +33,9 @@ def comparable(value: Any, field: str = "") -> Any:
         # The users of `among` are in the order of their likes' times.
         if field == "users":
             return sorted(value)
+        # Release 0.10.0 does not name the type of a rejected line.
+        if field == "errors":
+            return [error["line"] for error in value]
         return [comparable(item) for item in value]
     if field == "at" and isinstance(value, str) and value[:4] > YEAR:
         return "now"

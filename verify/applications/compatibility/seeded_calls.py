@@ -33,6 +33,8 @@ ODD_OPTIONS: list[dict[str, Any]] = [
     {"replay": True},
     {"consistency": "strong"},
 ]
+# Without such a line, release 0.10.0 fails a bulk write for the like of a deleted post.
+VALID_LINE = {"post": "other", "user": "other"}
 
 # Takes the URL of a node, and yields the URL at which the clients reach the node.
 Route = Callable[[str], AbstractContextManager[str]]
@@ -72,11 +74,11 @@ def _call(random: Random, post: object, user: object) -> Call:
         (30, "like", [post, user], {"kind": kind}),
         (12, "unlike", [post, user], {"kind": kind_or_group}),
         (4, click, [post, user], {}),
-        (4, click, [post, user], {"seen": random.randrange(4), "replay": random.random() < 0.5}),
+        (4, click, [post, user], {"seen": random.randrange(3), "replay": random.random() < 0.5}),
         (4, click, [post, user], random.choice(ODD_OPTIONS)),
         (3, click, random.sample([post, random.choice(ODD_IDS)], 2), {}),
         (3, "dual_write", [post, user], {"kind": kind, "liked": click == "like"}),
-        (3, "write", [[line, {"post": post, "user": random.choice(ODD_IDS)}]], {}),
+        (3, "write", [[line, {"post": post, "user": random.choice(ODD_IDS)}, VALID_LINE]], {}),
         (6, "state", [post, user], {"kind": kind_or_group}),
         (6, "query", [random.sample(POSTS, len(POSTS))], {"user": user, "kind": selector}),
         (2, "query", [[post, random.choice([post, *ODD_IDS])]], {"among": USERS}),
@@ -91,6 +93,13 @@ def _call(random: Random, post: object, user: object) -> Call:
     return Call(random.randrange(WORKERS), method, arguments, options)
 
 
+def _first_like(unlike: Call) -> Call:
+    """Gives an unlike an entry to find, because release 0.10.0 does not store an unlike that finds none."""
+    post, user = unlike.arguments
+    kind = unlike.options.get("kind") or "like"
+    return Call(unlike.worker, "write", [[{"post": post, "user": user, "kind": kind, "seen": 0}, VALID_LINE]], {})
+
+
 def _story(random: Random) -> list[Call]:
     # With few posts and users, most calls meet a like that another worker has changed.
     posts = random.sample(POSTS, random.randint(1, 2))
@@ -98,6 +107,8 @@ def _story(random: Random) -> list[Call]:
     story: list[Call] = []
     while len(story) < CALLS_IN_STORY:
         call = _call(random, random.choice(posts), random.choice(users))
+        if call.method == "unlike" or call.options.get("liked") is False:
+            story.append(_first_like(call))
         story.append(call)
         is_double_click = random.random() < 0.2
         if is_double_click:

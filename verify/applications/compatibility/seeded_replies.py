@@ -126,6 +126,7 @@ class Story:
 
     def __init__(self, seed: int) -> None:
         self.random = Random(seed)
+        self.waiting: list[Web] = []
 
     def popular(self, ids: list[str]) -> str:
         return ids[int(len(ids) ** self.random.random()) - 1]
@@ -168,7 +169,10 @@ class Story:
 
     def click(self) -> Web:
         target = self.target("/v1/posts/{post}/likes/{user}", kind=self.random.choice(KINDS))
-        return Web(self.random.choice(["PUT", "PUT", "DELETE"]), target)
+        # An unlike always comes after a like, because release 0.10.0 does not store an unlike that finds no entry.
+        if self.random.random() < 1 / 3:
+            self.waiting.append(Web("DELETE", target))
+        return Web("PUT", target)
 
     def removal(self) -> Web:
         """Clears, deletes, erases or reopens. It spares the most active users, whose erasure would end in the background."""
@@ -208,7 +212,7 @@ class Story:
             [encoded("ZREVRANGEBYSCORE", post, "+inf", oldest, *scores, "LIMIT", 0, self.random.choice([0, 50, -1]))],
             [encoded("ZREVRANK", post, user), encoded("ZCOUNT", post, self.second(), "+inf")],
             [encoded("ZADD", post, "NX", self.second(), user)],
-            [encoded(self.random.choice(["SADD", "SREM"]), post, user)],
+            [encoded(name, post, user) for name in self.random.choice([["SADD"], ["SADD", "SREM"]])],
             [encoded("ZCARD"), encoded("ZSCORE", "", user), encoded("ZCARDS", post), b"ZCARD post-1\r\n"],
         ]
         return b"".join(self.random.choices(choices, [30, 6, 1, 4, 2, 1, 1, 1, 1])[0])
@@ -224,6 +228,8 @@ class Story:
         return Pipeline([*commands, self.damaged(encoded("ZSCORE", self.post(), viewer))])
 
     def request(self) -> Web | Pipeline:
+        if self.waiting:
+            return self.waiting.pop()
         sorts: list[Callable[[], Web | Pipeline]]
         sorts = [self.bulk, self.click, self.removal, self.feed, self.page, self.small_read, self.pipeline]
         return self.random.choices(sorts, [3, 15, 1, 30, 25, 10, 16])[0]()
