@@ -81,6 +81,8 @@ fn microseconds_of_click(nodes: &[Node], pool: &Pool, click: Click, time: Durati
     let before = cpu_time();
     let run = pool.measure(time, move |_, to| call(to, method, &(new_like() + query)));
     // The voter that an answer has not waited for gets its copy later.
-    cluster::wait_until_equal(nodes);
+    if nodes.len() > 1 {
+        cluster::wait_until_equal(nodes);
+    }
     cpu_time().saturating_sub(before).as_secs_f64() * 1e6 / run.measured.requests as f64
 }
