@@ -178,16 +178,17 @@ test("a waiting click outlasts a proxy that also answers for the token URL", asy
     const post = `p${status}`;
     await page.goto(site.pageWith(button(post, 'user="ann"')));
     await hasCount(page);
-    site.proxy.faulty = /^PUT/;
-    site.fail(502);
+    // The stream stays open, so that only the click asks for further tokens.
+    await eventually(() => ok(site.proxy.requests.some((line) => line.startsWith("GET /v1/events") && line.includes(post))));
+    Object.assign(site.proxy, { faulty: /^PUT/, faults: Array(100).fill(502) });
     await click(page, "like-button", "Like");
     await page.locator("like-button[state=waiting]").waitFor();
-    const refusal = page.waitForResponse((response) => response.url().includes("like-token") && response.status() === status);
+    const askedForPost = () => site.askedPosts.filter((posts) => posts.includes(post)).length;
+    const before = askedForPost();
     site.tokenStatus = status;
-    site.fail(401);
-    await refusal;
-    // The replay asks for a token too, so the click has ended its own attempts by the second refusal.
-    await page.waitForResponse((response) => response.url().endsWith(`like-token?post=${post}`));
+    site.proxy.faults.fill(401);
+    // The replay asks for a token too, so the click has ended its own attempts by the second request.
+    await eventually(() => ok(askedForPost() >= before + 2));
     site.tokenStatus = 200;
     site.fail();
     await page.goto(site.pageWith(button("soup", 'user="ann"')));
