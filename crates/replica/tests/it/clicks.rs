@@ -251,6 +251,25 @@ fn an_imported_vote_yields_to_a_choice_even_if_its_node_has_missed_that_choice()
 }
 
 #[test]
+fn a_returning_vote_yields_to_a_later_choice_of_the_round_before_but_not_to_an_earlier_one() {
+    let with_seen = |kind, action, seen| Writes::one(of_ann(kind), action, CausalLength::new(seen));
+    // The downvote is removed at the version 2 or 4. Only the first removal comes before the upvote at the version 1.
+    for (removed, choice) in [(2, "vote:up"), (4, "vote:down")] {
+        let mut cluster = after_missed(&[]);
+        commit(&mut cluster, AHEAD, with_seen("vote:up", Likes, 0)).unwrap();
+        let mut returning = with_seen("vote:down", Unlike, removed);
+        returning.push_yielding(
+            of_ann("vote:down"),
+            Likes,
+            CausalLength::new(removed).unwrap(),
+            None,
+        );
+        commit(&mut cluster, LAGGING, returning).unwrap();
+        assert!(final_version(&mut cluster, choice).liked(), "{choice}");
+    }
+}
+
+#[test]
 fn a_write_with_seen_keeps_its_target_and_is_answered_with_the_merged_state() {
     let mut cluster = after_missed(UNLIKED);
     let old_form = Writes::one(like("ann"), Likes, Some(CausalLength::UNTOUCHED));
