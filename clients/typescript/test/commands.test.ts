@@ -109,12 +109,14 @@ async function inParallel<Item>(items: Item[], act: (item: Item) => Promise<void
   await Promise.all(Array.from({ length: 8 }, work));
 }
 
-/** Sends plain clicks to the nodes in turn. */
+/** Sends plain clicks to the nodes in turn. As the manual says, a click is repeated after a 503, such as for a late redo. */
 function plainClicks(urls: string[]): Click {
   let clicks = 0;
   return async (post, kind, liked) => {
     const url = `${urls[clicks++ % urls.length]}/v1/posts/${encodeURIComponent(post)}/likes/${USER}?kind=${kind}`;
-    const response = await fetch(url, { method: liked ? "PUT" : "DELETE" });
+    const send = () => fetch(url, { method: liked ? "PUT" : "DELETE" });
+    let response = await send();
+    if (response.status === 503) response = await send();
     equal(response.status, 200, await response.text());
   };
 }
