@@ -7,6 +7,7 @@ the nodes restart on each other's data folder.
 import http.client
 import json
 import os
+import re
 import shutil
 import socket
 import subprocess
@@ -26,6 +27,8 @@ TIMEOUT = 120
 # The clock shows this second in the first chapter, and a day more in each later one.
 FIRST_SECOND = 1_780_000_000
 DAY = 86_400
+# Release 0.10.0 lists the errors of a bulk write without their types.
+TYPE_OF_LINE = re.compile(rb'(?<=[0-9],)"type":"/problems/[a-z-]+",(?="detail")')
 KINDS = ["like"] * 6 + ["+1", "🎉", "vote:up", "vote:down"]
 SELECTIONS = [*KINDS, "*", "*", "vote:"]
 # The ids have each form that a node stores in another way, and each sort of character that JSON escapes.
@@ -268,7 +271,7 @@ def check(previous_binary: Path, today_binary: Path, seed: int) -> list[str]:
                     request = follow_up or story.request()
                     previous, today = (node.answer(request) for node in nodes)
                     compared[type(request)] += 1
-                    if previous != today:
+                    if previous != TYPE_OF_LINE.sub(b"", today):
                         problems.append(difference(request, previous, today))
                     follow_up = next_page(request, previous)
             folders.reverse()

@@ -95,6 +95,7 @@ impl RecordedClients {
         let mut checked = 0;
         for (post, mut records) in std::mem::take(&mut *posts) {
             checked += records.iter().filter(|record| record.end.is_some()).count();
+            records.extend(stored_unlikes(&records));
             records.sort_by_key(|record| record.begin);
             let history = history(&records);
             let parts: Vec<History> = match self.shared.level {
@@ -117,6 +118,21 @@ impl Drop for RecordedClients {
     fn drop(&mut self) {
         self.shared.stopped.store(true, Ordering::Relaxed);
     }
+}
+
+/// A plain unlike that finds no entry stores version 2, while the checker's unlike leaves version 0. So each unlike that
+/// may have done so gets a raise beside it, whose outcome is unknown.
+fn stored_unlikes(records: &[Record]) -> Vec<Record> {
+    let raise = |record: &Record| match (record.call, &record.end) {
+        (Call::Set { user, liked: false }, None | Some((_, Reply::Version(2)))) => Some(Record {
+            client: CLIENTS + record.client,
+            call: Call::Raise { user, to: 2 },
+            begin: record.begin,
+            end: None,
+        }),
+        _ => None,
+    };
+    records.iter().filter_map(raise).collect()
 }
 
 fn client(shared: &Shared, number: usize) {

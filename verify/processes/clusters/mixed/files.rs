@@ -49,7 +49,8 @@ pub(super) fn import(world: &mut World) {
     let (file, likes) = table(world);
     let status = world.client().command(&["import", &file]).status;
     let model = &mut world.model;
-    let is_cleared = |like| !model.is_untouched(like) && !model.was_given(like, Moment::default());
+    let start = Moment::default();
+    let is_cleared = |like| model.was_removed(like, start) && !model.was_given(like, start);
     if !likes.keys().all(|like| model.accepts(like)) {
         assert_eq!(status.code(), Some(1), "some lines are of deleted posts or users");
     } else if likes.keys().any(|like| model.is_untouched(like)) {

@@ -69,6 +69,10 @@ pub(super) struct Model {
     pub(super) closed: BTreeSet<Scope>,
     given: Vec<Like>,
     removed: Vec<Scope>,
+    /// The unlikes of the present step that have found no like.
+    pub(super) early_unlikes: BTreeSet<Like>,
+    /// The early unlikes that the nodes have stored.
+    pub(super) stored_unlikes: BTreeSet<Like>,
 }
 
 impl Model {
@@ -80,10 +84,11 @@ impl Model {
         }
     }
 
-    /// An unlike without a like leaves no trace.
     pub(super) fn unlike(&mut self, like: &Like) {
         if self.has(like) {
             self.clear(&Scope::One(like.clone()));
+        } else {
+            self.early_unlikes.insert(like.clone());
         }
     }
 
@@ -119,7 +124,9 @@ impl Model {
 
     /// Whether a request with `seen=0` is up to date.
     pub(super) fn is_untouched(&self, like: &Like) -> bool {
-        !self.was_given(like, Moment::default()) && !self.was_removed(like, Moment::default())
+        !self.was_given(like, Moment::default())
+            && !self.was_removed(like, Moment::default())
+            && !self.stored_unlikes.contains(like)
     }
 
     pub(super) fn now(&self) -> Moment {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use likewise_harness::node::Node;
 use likewise_harness::random::Random;
 
-use super::client::{Client, now};
+use super::client::{Client, like_path, now};
 use super::consumer::Consumer;
 use super::model::{Like, Model, Scope, Time};
 use super::nodes::{Nodes, Shape};
@@ -107,6 +107,7 @@ impl World {
         eprintln!("step {}: {name}", self.step);
         operation(self);
         self.nodes.wait_until_in_sync();
+        self.note_stored_unlikes();
         reads::assert_likes(&self.client(), &self.model);
         self.readers.check(&self.model, self.posts(), &self.nodes.clients);
         let (name, read) = reads::READS[self.step % reads::READS.len()];
@@ -114,6 +115,17 @@ impl World {
         let like = self.like();
         eprintln!("  {}: read {name} of {like:?}", client.name);
         read(self, &client, &like);
+    }
+
+    /// Whether an early unlike is stored depends on the release of its node and on the request, so a node is asked.
+    fn note_stored_unlikes(&mut self) {
+        for like in std::mem::take(&mut self.model.early_unlikes) {
+            if self.model.is_untouched(&like)
+                && self.client().get(&like_path(&like))["version"] != 0
+            {
+                self.model.stored_unlikes.insert(like);
+            }
+        }
     }
 
     /// Each step has its own numbers, so a race within one step does not change the choices of all later ones.
