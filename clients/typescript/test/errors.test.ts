@@ -28,8 +28,11 @@ test("a refused click does not ask for another one, and the console has the node
   const labels = ["", 'label-error="Fehler"', 'label-error="Fehler" label-refused="Gesperrt"'];
   const buttons = labels.map((label) => `<like-button post="shop/%c" anonymous ${label}></like-button>`);
   const { page } = await start(t, buttons.join(""), "--visitor-prefixes", "blog/");
-  for (const button of await page.getByRole("button").all()) await button.click();
-  await alerts(page, REFUSED, "Fehler", "Gesperrt");
+  // A later click may dismiss a message or replace a click, so each message is awaited first.
+  for (const [place, text] of [REFUSED, "Fehler", "Gesperrt"].entries()) {
+    await page.getByRole("button").nth(place).click();
+    await eventually(async () => equal(await page.locator("[part=message]").nth(place).textContent(), text));
+  }
   await logs(page, ...labels.map(() => /a click on "shop\/%c" was not saved: .*--visitor-prefixes/));
 });
 
