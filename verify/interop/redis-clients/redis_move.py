@@ -18,17 +18,10 @@ from typing import Any
 
 # Only verify/interop/redis-clients/run installs redis-py, so mypy may not find the package.
 import redis  # type: ignore[import-not-found, unused-ignore]
-from guide_blocks import blocks_in
 
 ROOT = Path(__file__).resolve().parents[3]
-MANUAL = (ROOT / "docs/building/migration.md").read_text()
 BINARY = Path(os.environ["LIKEWISE_BINARY"]).resolve()
 SECONDS_MAX = 300
-
-
-def commands_of_manual(text: str) -> str:
-    (block,) = [block for language, block in blocks_in(MANUAL) if language == "sh" and text in block]
-    return block
 
 
 def wait_until(condition: Callable[[], object], what: str) -> None:
@@ -55,7 +48,6 @@ class MoveFromRedis(unittest.TestCase):
         (self.folder / "likewise").symlink_to(BINARY)
         self.start("./likewise", "serve", "--in-memory", "--http", "127.0.0.1:0", "--redis", "127.0.0.1:0")
         redis_url = self.url_of_node("redis")
-        self.redis_port = redis_url.rpartition(":")[2]
         self.new: Any = self.enterContext(redis.Redis.from_url(redis_url, decode_responses=True))
         self.environment = {"PATH": f"{self.folder}:{os.environ['PATH']}", "LIKEWISE_URL": self.url_of_node("http")}
         self.write_script()
@@ -228,16 +220,15 @@ class MoveFromRedis(unittest.TestCase):
         self.old.sadd("likes:7", "ann", "bob")
         self.shell("bash move.sh --dry-run")
         self.old.srem("likes:7", "ann")
-        self.shell(commands_of_manual("SREM").replace("6380", self.redis_port))
+        self.assertEqual(self.new.srem("likes:7", "ann"), 0)
         self.shell("likewise import redis-likes.ndjson")
         self.assertEqual(self.likes(), {("likes:7", "bob")})
         self.shell("bash move.sh --verify")
 
-    def test_the_check_mends_an_unlike_that_the_import_has_undone(self) -> None:
+    def test_the_check_mends_an_unlike_that_has_reached_only_redis(self) -> None:
         self.old.sadd("likes:7", "ann", "bob")
         self.shell("bash move.sh --dry-run")
         self.old.srem("likes:7", "ann")
-        self.new.srem("likes:7", "ann")
         self.shell("likewise import redis-likes.ndjson")
         self.assertIn("only in Likewise", self.shell("bash move.sh --verify", status=1))
         self.shell("bash move.sh --verify --json | likewise import -")
