@@ -119,7 +119,10 @@ class Users:
     def click(self) -> None:
         post, user = random.choice(self.articles), random.choice(list(self.sessions))
         action = "unlike" if (post, user) in self.likes else "like"
-        self.request(random.choice(self.stages), user, "POST", f"/articles/{post}/{action}")
+        # The stage `table` could undo a click that Likewise has, which only the guide's later fixes would mend.
+        # So each user stays with one server while that stage runs.
+        stage = self.stages[user % len(self.stages)] if "table" in self.stages else random.choice(self.stages)
+        self.request(stage, user, "POST", f"/articles/{post}/{action}")
         self.likes ^= {(post, user)}
         self.clicks += 1
 
