@@ -16,13 +16,22 @@ pub(crate) fn reserve(address: &str) -> Option<Socket> {
     Some(socket)
 }
 
-/// Binds a port on loopback that is free for both protocols.
-pub(crate) fn bind_tcp_and_udp() -> (UdpSocket, TcpListener) {
+/// Binds a port on loopback that is free for both protocols. The TCP socket does not listen yet.
+pub(crate) fn bind_tcp_and_udp() -> (UdpSocket, Socket) {
     for _ in 0..100 {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
-        if let Ok(socket) = UdpSocket::bind(listener.local_addr().unwrap()) {
-            return (socket, listener);
+        let tcp = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
+        tcp.set_reuse_address(true).unwrap();
+        tcp.bind(&SocketAddr::from((Ipv4Addr::LOCALHOST, 0)).into()).unwrap();
+        if let Ok(udp) = UdpSocket::bind(tcp.local_addr().unwrap().as_socket().unwrap()) {
+            return (udp, tcp);
         }
     }
     panic!("no port is free for both UDP and TCP");
+}
+
+/// Listens on a port on loopback that is free for both protocols.
+pub(crate) fn listen_to_tcp_and_udp() -> (UdpSocket, TcpListener) {
+    let (udp, tcp) = bind_tcp_and_udp();
+    tcp.listen(1024).unwrap();
+    (udp, tcp.into())
 }

@@ -182,9 +182,37 @@ pub fn own_cpu_seconds() -> f64 {
 /// The port is free for TCP and for UDP, because a node's cluster address needs both. On Linux, the TCP port stays reserved
 /// until this process ends, so that the system can't give it to another socket before the server listens.
 pub fn free_address() -> SocketAddr {
-    let (_, listener) = port::bind_tcp_and_udp();
-    let address = listener.local_addr().expect("a listener has an address");
-    drop(listener);
+    // The socket must never listen. A child that another thread starts keeps a copy of the socket for a moment. That copy
+    // would take the connection of a client that waits for the server, and then reset the connection.
+    let (udp, tcp) = port::bind_tcp_and_udp();
+    let address = udp.local_addr().expect("a bound socket has an address");
+    drop(tcp);
     std::mem::forget(port::reserve(&address.to_string()));
     address
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpStream;
+    use std::thread;
+
+    use super::*;
+
+    #[test]
+    fn a_free_address_takes_no_connection_while_other_threads_start_children() {
+        let start_children = || {
+            for _ in 0..300 {
+                Command::new("true").status().unwrap();
+            }
+        };
+        thread::scope(|scope| {
+            scope.spawn(start_children);
+            scope.spawn(start_children);
+            // Each address keeps a file open, and a process may have as few as 1,024.
+            for _ in 0..800 {
+                let address = free_address();
+                assert!(TcpStream::connect(address).is_err(), "{address} took a connection");
+            }
+        });
+    }
 }

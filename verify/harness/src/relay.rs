@@ -60,7 +60,7 @@ impl Relay {
 
     /// Starts a relay that carries TCP and UDP, and records what the target receives.
     pub fn recording(target: SocketAddr) -> Arc<Self> {
-        let (socket, listener) = port::bind_tcp_and_udp();
+        let (socket, listener) = port::listen_to_tcp_and_udp();
         let recorded = Some(Mutex::default());
         let relay = Arc::new(Self { recorded, ..Self::new(&listener, target, 16 << 10) });
         relay.forward_packets(socket);
@@ -82,7 +82,7 @@ impl Relay {
         target: SocketAddr,
         delay_of: impl Fn(&TcpStream) -> Option<Duration> + Send + 'static,
     ) -> Arc<Self> {
-        let (socket, listener) = port::bind_tcp_and_udp();
+        let (socket, listener) = port::listen_to_tcp_and_udp();
         let relay = Arc::new(Self::new(&listener, target, 64 << 10));
         relay.forward_packets(socket);
         relay.accept(listener, move |relay, caller| {
