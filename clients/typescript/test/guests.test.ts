@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Page, Route } from "playwright-core";
 
@@ -87,6 +88,23 @@ test("a guest's counts appear after an outage of the site's route, without a lin
   const page = await open(t, site.pageWith(buttons(["bread"])));
   await eventually(() => ok(site.proxy.requests.filter((line) => line.startsWith("GET /v1/events")).length > 1));
   site.tokenStatus = 200;
+  await hasCounts(page, "0");
+});
+
+test("the refusal of a read without a token prints no line if it arrives just after the guest's JWT", async (t) => {
+  const site = await startPrivateSite(t);
+  site.user = null;
+  const page = await open(t, "about:blank");
+  // The elements hear of the JWT in a timer without a delay. This script makes the time until then long.
+  await page.addInitScript("{ const wait = setTimeout; globalThis.setTimeout = (call, ms = 1500) => wait(call, ms); }");
+  const holdUntil = (event: Promise<unknown>, ms: number) => async (route: Route) => {
+    await event;
+    await sleep(ms);
+    await route.continue();
+  };
+  await page.route(/token/, holdUntil(page.waitForRequest(/v1\/query/), 0), { times: 1 });
+  await page.route(/v1\/query/, holdUntil(page.waitForResponse(/token/), 200), { times: 1 });
+  await page.goto(site.pageWith(buttons(["bread"])));
   await hasCounts(page, "0");
 });
 
