@@ -97,13 +97,12 @@ test("the refusal of a read without a token prints no line if it arrives just af
   const page = await open(t, "about:blank");
   // The elements hear of the JWT in a timer without a delay. This script makes the time until then long.
   await page.addInitScript("{ const wait = setTimeout; globalThis.setTimeout = (call, ms = 1500) => wait(call, ms); }");
-  const holdUntil = (event: Promise<unknown>, ms: number) => async (route: Route) => {
-    await event;
-    await sleep(ms);
+  const [query, answer] = [page.waitForRequest(/v1\/query/), page.waitForResponse(/token/)];
+  await page.route(/token/, (route) => query.then(() => route.continue()));
+  await page.route(/v1\/query/, async (route) => {
+    if (!route.request().headers().authorization) await answer.then(() => sleep(200));
     await route.continue();
-  };
-  await page.route(/token/, holdUntil(page.waitForRequest(/v1\/query/), 0), { times: 1 });
-  await page.route(/v1\/query/, holdUntil(page.waitForResponse(/token/), 200), { times: 1 });
+  });
   await page.goto(site.pageWith(buttons(["bread"])));
   await hasCounts(page, "0");
 });
