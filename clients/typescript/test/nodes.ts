@@ -158,9 +158,9 @@ export async function startProxy(t: TestContext, target: string): Promise<Proxy>
       if (fault >= 300 && fault < 400) outgoing.setHeader("Location", proxy.target + path);
       return void outgoing.writeHead(fault, { "Access-Control-Allow-Origin": "*" }).end();
     }
+    if (path?.startsWith("/v1/events")) streams.add(outgoing);
     const forwarded = request(proxy.target + path, { method, headers }, (response) => {
       if (fault === "lose") return void outgoing.destroy();
-      if (path?.startsWith("/v1/events")) streams.add(outgoing);
       if (proxy.removedHeader) delete response.headers[proxy.removedHeader];
       response.on("error", () => outgoing.destroy());
       response.pipe(outgoing.writeHead(response.statusCode ?? 502, response.headers));

@@ -217,7 +217,10 @@ test("a click arrives although the site clears the storage, and no longer looks 
 
 test("a click that another tab has ended is not sent again, and its own tab shows the outcome", async (t) => {
   const site = await startSite(t);
-  const page = await open(t, site.pageWith(button("bread") + button("soup")));
+  const page = await open(t, "about:blank");
+  // A read that is still on its way would tell the page of the clicks on the other device.
+  const reads = [page.waitForResponse(/v1\/query/), page.waitForResponse(/v1\/events/)];
+  await Promise.all([...reads, page.goto(site.pageWith(button("bread") + button("soup")))]);
   await hasCount(page);
   await page.route("**/v1/**", (route) => route.abort());
   site.proxy.cutStreams();
