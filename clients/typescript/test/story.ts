@@ -106,7 +106,9 @@ export async function play(story: Story, player: Player, gate: Gate, nodes: Node
     }
   }
   for (const index of [...releases.keys()]) await release(index);
-  if (story.steps.some((step) => "call" in step && step.fault === "lagging")) await repair(nodes, post);
+  for (const step of story.steps) {
+    if ("call" in step && step.fault === "lagging") await repair(nodes, post, step.kind);
+  }
   ending.choice = await choiceAt(node, post);
   if (story.ends !== undefined) equal(ending.choice, story.ends, "the choice in the end");
   if (story.ends && story.version !== undefined) {
@@ -168,9 +170,8 @@ async function choiceAt(node: string, post: string): Promise<string | null> {
   return like.choice ?? "like";
 }
 
-/** Gives the usual node what the lagging node has of a post, as a repair between two nodes does. */
-async function repair({ usual, lagging }: Nodes, post: string) {
-  const { body } = await send(lagging, { method: "GET", path: "/v1/export" });
-  const lines = body.split("\n").filter((line) => line.includes(`"${post}"`));
-  if (lines.length) await ask(usual, "POST", "/v1/likes", `[${lines.join()}]`);
+/** Gives the usual node what the lagging node has of a like, as a repair between two nodes does. */
+async function repair({ usual, lagging }: Nodes, post: string, kind = "like") {
+  const { liked, version, at } = await ask<Like>(lagging, "GET", pathOf(post, kind));
+  if (version > 0) await ask(usual, "POST", "/v1/likes", JSON.stringify([{ post, kind, user: USER, liked, seen: version, at }]));
 }
