@@ -38,11 +38,12 @@ s/tab.evaluate(click, { kind, liked: call === "like" })/tab.evaluate(click, { ki
 # A route after `#` has an id of its own, so the console no longer warns of it.
 s/await logs(page, \/looks like a route\/, /await logs(page, /
 
-# A guest asks the site for a JWT too.
+# A guest asks the site for a JWT too, shortly after the logout.
 /^test("readers log in, change accounts/,/^});$/{
     s/tokenRequests, 3/tokenRequests, 5/
     s/tokenRequests, 1/tokenRequests, 2/
     s/tokenRequests, 0/tokenRequests, 1/
+    s/^  await shows(page, "body", "🎉: 3 🎉: 1");$/& for (let waits = 0; site.tokenRequests < 4 \&\& waits < 500; waits++) await page.waitForTimeout(20);/
 }
 
 # The script may have up to 32 kB.
