@@ -127,8 +127,21 @@ impl Bounds {
         }
     }
 
+    /// Prefetches what [`Self::prefetch`] reads.
+    #[inline]
+    pub(crate) fn prefetch_levels(&self) {
+        self.0.first().map(prefetch);
+        self.0.last().map(prefetch);
+    }
+
+    /// Prefetches all bounds that [`Self::raise`] can change for a post.
+    #[inline]
     pub(crate) fn prefetch(&self, post: u32) {
-        self.0.first().and_then(|level| level.get(post as usize / FAN_OUT)).map(prefetch);
+        let mut at = post as usize;
+        for level in &self.0 {
+            at /= FAN_OUT;
+            level.get(at).map(prefetch);
+        }
     }
 }
 

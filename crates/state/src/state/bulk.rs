@@ -13,6 +13,7 @@ use crate::state::entry_ref::EntryRef;
 use crate::state::{OnChange, Raised, State};
 use crate::storage::gaps::UserEntry;
 use crate::storage::names::{Named, NamesByNumber};
+use crate::storage::post_key::PostKey;
 use crate::storage::posts::Found;
 use crate::storage::prefetch::GROUP_LEN;
 use crate::storage::table::Key;
@@ -117,6 +118,7 @@ struct PostMerge<'a> {
     state: &'a State,
     writer: Writer<'a>,
     post: PostId<'a>,
+    key: PostKey<'a>,
     kind: Kind<'a>,
     /// The numbers of the records of the default kind `like` and of `kind`, if the records were there at the beginning.
     numbers: [Option<u32>; 2],
@@ -139,12 +141,13 @@ impl<'a> PostMerge<'a> {
     ) -> Self {
         let len = users.len();
         let can_collect = len > 1 && are_distinct(users);
-        let writer = state.store.write(state.slot(post));
-        let Found { post: default, number, likers, floors } = writer.find(post, kind);
+        let key = state.store.ids.post_key(post);
+        let writer = state.store.write(key.slot);
+        let Found { post: default, number, likers, floors } = writer.find(&key, kind);
         let collected = (can_collect && likers.entries_len() == 0)
             .then(|| (Vec::with_capacity(len), Digests::default()));
         let (numbers, likes) = ([default, number], likers.count());
-        Self { state, writer, post, kind, numbers, record: None, floors, likes, collected }
+        Self { state, writer, post, key, kind, numbers, record: None, floors, likes, collected }
     }
 
     /// Raises the like of a user, unless a floor or a greater value is in the way.
@@ -167,7 +170,10 @@ impl<'a> PostMerge<'a> {
             return unchanged;
         }
         let writer = &mut self.writer;
-        let record = self.record.get_or_insert_with(|| writer.target(post, kind, numbers));
+        let record = self.record.get_or_insert_with(|| {
+            let default = numbers[0].unwrap_or_else(|| writer.insert_post(post, &self.key));
+            writer.target(post, kind, [Some(default), numbers[1]])
+        });
         let linked = held.map(|(user, _)| user).or_else(|| match user {
             User::Number(number) => writer.link_number(record, number),
             User::Key(key) => Some(writer.link(record, key, None)),

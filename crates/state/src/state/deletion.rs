@@ -124,10 +124,11 @@ impl State {
         target: FloorTarget,
     ) -> Raised {
         let is_of_post = matches!(floor, Floor::Post(_));
-        let mut writer = self.store.write(self.slot(post));
+        let key = self.store.ids.post_key(post);
+        let mut writer = self.store.write(key.slot);
         // A post has one record for each kind. `default_record` is the number of the record of the default kind `like`,
         // and `number` is the number of the record of `kind`.
-        let Found { post: default_record, number, floors, .. } = writer.find(post, kind);
+        let Found { post: default_record, number, floors, .. } = writer.find(&key, kind);
         let own = if is_of_post { floors.post } else { floors.kind };
         // The other records that the floor covers: all kinds of the post, or all kinds of the group. Each record has a
         // copy of the floor.
@@ -154,6 +155,7 @@ impl State {
         let Some(to) = to else { return Raised::unchanged(own.into(), 0) };
         self.seen_floors.add(to);
         writer.replace_floor(floor, own, to);
+        let default_record = default_record.or_else(|| Some(writer.insert_post(post, &key)));
         let holder = writer.target(post, kind, [default_record, number]);
         let raise =
             |old| if is_of_post { Floors { post: to, ..old } } else { Floors { kind: to, ..old } };

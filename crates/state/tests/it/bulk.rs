@@ -7,7 +7,7 @@ use likewise_state::id::Like;
 use likewise_state::image::copy::Audit;
 use likewise_state::length::Action;
 use likewise_state::slot::SLOTS;
-use likewise_state::state::{Raised, State};
+use likewise_state::state::{Raised, Source, State};
 use likewise_state::value::{Time, Value};
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -60,7 +60,13 @@ fn play(history: &[Placed], state: &State) -> Delta {
                     let target = |held: Value| {
                         Some(Value::new(held.length().target(action)?, Time::new(second)))
                     };
-                    state.write_with(Like::new(&post, kind, &user).unwrap(), target, &mut note);
+                    state.raise_like(
+                        Like::new(&post, kind, &user).unwrap(),
+                        None,
+                        Source::Client,
+                        target,
+                        &mut note,
+                    );
                 }
                 continue;
             }

@@ -7,7 +7,7 @@ use likewise_state::exclusive::rank;
 use likewise_state::floor::Floor;
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
-use likewise_state::state::{Keys, State};
+use likewise_state::state::{Keys, Source, State};
 use proptest::prelude::*;
 
 use crate::image;
@@ -148,8 +148,10 @@ fn a_merge_keeps_the_entry_with_the_greater_rank() {
 fn write(state: &State, kind: &str, action: Action) -> Vec<(String, u64)> {
     let mut changes = Vec::new();
     let like = Like::new("poll", kind, "ann").unwrap();
-    state.write_with(
+    state.raise_like(
         like,
+        None,
+        Source::Client,
         |held| held.length().target(action),
         |entry, value, _| {
             changes.push((entry.like().unwrap().kind.as_str().to_owned(), value.length().value()));

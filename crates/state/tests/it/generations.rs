@@ -6,7 +6,7 @@ use likewise_state::floor::{Deleted, Floor, FloorChange, Rule};
 use likewise_state::generation::LAST_GENERATION;
 use likewise_state::id::Like;
 use likewise_state::length::Action;
-use likewise_state::state::State;
+use likewise_state::state::{Source, State};
 use likewise_state::value::Value;
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
@@ -69,7 +69,13 @@ fn take(step: &Step, state: &State, turns: &mut Turns, sent: &mut Vec<(Delta, Tu
     match *step {
         Step::Write(action) => {
             let send = |entry: Entry<'_>, value, _| sent.push((one(entry, value), reopenings));
-            let raised = state.write_with(ann(), |held| held.length().target(action), send);
+            let raised = state.raise_like(
+                ann(),
+                None,
+                Source::Client,
+                |held| held.length().target(action),
+                send,
+            );
             assert_eq!(raised.after.liked(), action == Action::Like && reopenings == *turns);
         }
         Step::Change(owner, change, clock) => {
