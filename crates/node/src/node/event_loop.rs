@@ -24,6 +24,7 @@ use std::sync::atomic::Ordering;
 use std::sync::mpsc::SyncSender;
 use std::time::{Duration, Instant};
 
+use foldhash::fast::FixedState;
 use likewise_journal::error::JournalError;
 use likewise_journal::placement::PlacementFile;
 use likewise_journal::writer::turn::Turn;
@@ -62,13 +63,17 @@ const VIEW_INTERVAL: Duration = Duration::from_millis(250);
 /// The shortest time between two measurements of the memory. The fastest writers add about 1 MB in it.
 const MEMORY_INTERVAL: Duration = Duration::from_millis(2);
 
+/// A node with room for this many bytes measures [`RESERVE_INTERVAL`] apart, because no writer adds a tenth of them meanwhile.
+const AMPLE_ROOM_BYTES: u64 = 256 << 20;
+
 /// The shortest time between two looks at all slots, for the reserve of memory.
 const RESERVE_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The longest time between two turns, so that an idle node measures its memory too.
 const IDLE_TIME_MAX: Duration = Duration::from_secs(1);
 
-type Replies<T> = HashMap<u64, Reply<T>>;
+/// No client can choose the number of a request, so a fast hash is safe.
+type Replies<T> = HashMap<u64, Reply<T>, FixedState>;
 
 /// The state of the event loop. [`turns`](super::turns) says which thread runs it.
 pub(super) struct EventLoop {
@@ -152,9 +157,9 @@ impl EventLoop {
             writer,
             last_input: Duration::ZERO,
             last_request: 0,
-            writes: HashMap::new(),
-            quorum_reads: HashMap::new(),
-            queries: HashMap::new(),
+            writes: Replies::default(),
+            quorum_reads: Replies::default(),
+            queries: Replies::default(),
             links: HashMap::new(),
             links_overflowed: 0,
             flushes: Vec::new(),
@@ -264,6 +269,9 @@ impl EventLoop {
             state.drop_caches();
             memory::release();
             usage = measure();
+        }
+        if usage.used + AMPLE_ROOM_BYTES < usage.capacity() {
+            self.next_measurement = self.next_reserve;
         }
         let level = usage.level(before);
         if level == before {

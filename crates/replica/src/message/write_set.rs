@@ -60,16 +60,16 @@ impl WriteSet {
     }
 
     pub(crate) fn append(&mut self, other: &Self) {
-        self.entries.append(&mut other.entries.clone());
+        self.entries.extend_from(&other.entries);
         self.looked_up.append(&other.looked_up);
     }
 
     /// Divides the write set into pieces with a [length](Self::len) of at most `len_max`.
     ///
     /// The lookups come last. So a peer has merged the floors of a like before it looks the like up.
-    pub(crate) fn split(self, len_max: usize) -> Vec<Self> {
+    pub(crate) fn split(self, len_max: usize) -> impl Iterator<Item = Self> {
         if self.len() <= len_max {
-            return vec![self];
+            return Some(self).into_iter().chain(Vec::new());
         }
         let mut pieces = vec![Self::default(); self.len().div_ceil(len_max)];
         for (number, (entry, value)) in self.entries.entries().enumerate() {
@@ -78,7 +78,7 @@ impl WriteSet {
         for (number, entry) in (self.entries.len()..).zip(self.lookups()) {
             pieces[number / len_max].push_lookup(entry);
         }
-        pieces
+        None.into_iter().chain(pieces)
     }
 
     pub(super) fn put(&self, bytes: &mut Vec<u8>) {

@@ -39,8 +39,13 @@ impl Delta {
         if self.is_empty() {
             std::mem::swap(self, other);
         } else {
-            self.0.append(&std::mem::take(other).0);
+            self.extend_from(&std::mem::take(other));
         }
+    }
+
+    /// Appends a copy of all entries of another delta. O(bytes).
+    pub fn extend_from(&mut self, other: &Self) {
+        self.0.append(&other.0);
     }
 
     /// All entries, for [`Self::take_from`].

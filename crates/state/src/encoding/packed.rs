@@ -24,10 +24,14 @@ use crate::encoding::codec::{
 /// The most bytes that an entry takes besides its ids: three lengths, the number and the time.
 const ENTRY_BYTES_MORE: usize = 2 + 1 + 2 + 10 + 4;
 
+/// A list that grows by more than this many bytes only doubles.
+const SMALL_LIST_BYTES: usize = 4 << 10;
+
 /// An append-only list of (entry, number, time).
 #[derive(Clone, Debug)]
 pub struct Packed {
     format: Format,
+    /// The version and the entries. A new list has no bytes at all, and so needs no allocation.
     bytes: Vec<u8>,
     len: usize,
     /// The offset of the last entry's post, the post's length, and the length of the kind after it.
@@ -37,7 +41,7 @@ pub struct Packed {
 impl PartialEq for Packed {
     /// `last` is only a cache.
     fn eq(&self, other: &Self) -> bool {
-        self.bytes == other.bytes
+        self.as_bytes() == other.as_bytes()
     }
 }
 
@@ -54,7 +58,7 @@ impl Packed {
     /// An empty list.
     pub(crate) fn new(format: Format) -> Self {
         debug_assert!(format != Format::V1, "version 1 is only read");
-        Self { format, bytes: vec![format as u8], len: 0, last: None }
+        Self { format, bytes: Vec::new(), len: 0, last: None }
     }
 
     /// The format of the encoded list.
@@ -67,11 +71,8 @@ impl Packed {
     #[inline]
     pub fn push(&mut self, entry: Entry<'_>, number: u64, time: Option<Time>) {
         let (post, kind, user) = entry.encode();
-        // Most lists have one entry: reserve its size at once instead of growing for each field.
-        if self.is_empty() {
-            let ids = [post.as_str(), kind.as_str(), user.as_str()];
-            self.bytes.reserve(ids.map(str::len).iter().sum::<usize>() + ENTRY_BYTES_MORE);
-        }
+        let ids = [post.as_str(), kind.as_str(), user.as_str()];
+        self.make_room(ids.map(str::len).iter().sum::<usize>() + ENTRY_BYTES_MORE);
         if self.is_same_post_as_last(post, kind) {
             self.bytes.push(0);
         } else {
@@ -96,6 +97,10 @@ impl Packed {
     /// Appends all entries of another list. O(bytes).
     pub fn append(&mut self, other: &Self) {
         assert!(self.format == other.format, "two lists of different versions");
+        if other.is_empty() {
+            return;
+        }
+        self.make_room(other.bytes.len());
         self.bytes.extend_from_slice(&other.bytes[1..]);
         self.len += other.len;
         // The next entry contains its post again.
@@ -116,6 +121,7 @@ impl Packed {
         }
         // This list may end with another post, so the first entry must name its post.
         unread.skip_post();
+        self.make_room(unread.post.len());
         self.bytes.extend_from_slice(unread.post);
         let start = unread.bytes;
         let taken = loop {
@@ -133,13 +139,28 @@ impl Packed {
 
     /// All entries, for [`Self::take_from`].
     pub(crate) fn unread(&self) -> Unread<'_> {
-        Unread { format: self.format, bytes: &self.bytes[1..], post: &[] }
+        Unread { format: self.format, bytes: &self.as_bytes()[1..], post: &[] }
     }
 
     /// Changes the version to another one with the same layout.
     pub(crate) fn relabel(&mut self, format: Format) {
         self.format = format;
-        self.bytes[0] = format as u8;
+        if let Some(version) = self.bytes.first_mut() {
+            *version = format as u8;
+        }
+    }
+
+    /// Prepares the list for this many more bytes of entries. Most lists have one entry, and get just the room for that one.
+    /// Any other small list grows fourfold.
+    #[inline]
+    fn make_room(&mut self, bytes: usize) {
+        let len = self.bytes.len();
+        if len == 0 {
+            self.bytes.reserve_exact(1 + bytes);
+            self.bytes.push(self.format as u8);
+        } else if self.bytes.capacity() - len < bytes {
+            self.bytes.reserve(bytes.max((3 * len).min(SMALL_LIST_BYTES)));
+        }
     }
 
     #[inline]
@@ -168,7 +189,12 @@ impl Packed {
     /// The encoded list.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8] {
-        &self.bytes
+        match self.format {
+            _ if !self.bytes.is_empty() => &self.bytes,
+            Format::V1 => &[Format::V1 as u8],
+            Format::V2 => &[Format::V2 as u8],
+            Format::V3 => &[Format::V3 as u8],
+        }
     }
 
     /// Validates an encoded list. `check` tells whether a number is valid.
@@ -210,7 +236,8 @@ impl Packed {
     }
 
     fn items<const WITH_GROUPS: bool>(&self) -> impl Iterator<Item = Item<'_>> {
-        let mut entries = Entries::new(&self.bytes).expect("packed bytes start with the version");
+        let mut entries =
+            Entries::new(self.as_bytes()).expect("packed bytes start with the version");
         std::iter::from_fn(move || {
             let item = entries.read()?.expect("packed bytes were checked when they came in");
             Some(match item {
