@@ -117,6 +117,24 @@ pub const TICK_MIN: Duration = Duration::from_millis(5);
 /// The longest tick.
 pub const TICK_MAX: Duration = Duration::from_millis(100);
 
+/// A node is under load while this many requests wait for copies, or one request with [`LOAD_ENTRIES`] entries.
+pub const LOAD_REQUESTS: usize = 4;
+
+/// See [`LOAD_REQUESTS`].
+pub const LOAD_ENTRIES: usize = 256;
+
+/// How long a node then stays under load.
+pub const LOAD_TIME: Duration = Duration::from_millis(100);
+
+/// A node under load expects more write sets of its peers if one of its last so many batches had some.
+pub const LOAD_BATCHES: u64 = 2;
+
+/// How long a node under load may put off a sync.
+pub const SYNC_DELAY_UNDER_LOAD: Duration = Duration::from_millis(10);
+
+/// The shortest tick under load, for a peer that is no voter. With [`SYNC_DELAY_UNDER_LOAD`], that peer lags by 50 ms.
+pub const TICK_UNDER_LOAD: Duration = Duration::from_millis(40);
+
 /// Time between two heartbeats, which tell peers the digest of this node's state.
 pub const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 

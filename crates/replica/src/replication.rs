@@ -85,6 +85,7 @@ mod redo;
 mod missed_floors;
 pub(crate) mod repair;
 pub mod pace;
+mod load;
 mod sweeping;
 pub(crate) mod write_pause;
 pub(crate) mod recent;

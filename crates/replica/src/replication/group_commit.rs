@@ -6,7 +6,8 @@
 //! ```
 //!
 //! One batch at a time is on its way to the disk. The next one leaves as soon as the disk is free, so each sync serves as many
-//! requests as it can. Only the chunks of slots that move [wait for a later sync](GroupCommit::wait_for_later_sync).
+//! requests as it can. Only the chunks of slots that move, and some waiters [under load](super::load),
+//! [wait for a later sync](GroupCommit::wait_for_later_sync).
 //!
 //! Request threads can also merge writes. Their changes are taken over before a batch is closed: see
 //! [`crate::replication::shared_batch`].
@@ -174,10 +175,22 @@ impl GroupCommit {
 
     /// Adds a waiter that needs no sync of its own before this time.
     pub(crate) fn wait_for_later_sync(&mut self, waiter: Waiter, until: Duration) {
-        if self.waiters.is_empty() {
-            self.delayed_until = Some(until);
-        }
+        self.delayed_until = match self.delayed_until {
+            None if self.waiters.is_empty() => Some(until),
+            earlier => earlier.map(|earlier| earlier.min(until)),
+        };
         self.waiters.push(waiter);
+    }
+
+    /// Whether this batch waits for a later sync.
+    #[inline]
+    pub(crate) fn is_delayed(&self, batch: BatchId) -> bool {
+        self.delayed_until.is_some() && batch == self.next()
+    }
+
+    /// Lets the next batch leave as soon as the disk is free.
+    pub(crate) const fn end_delay(&mut self) {
+        self.delayed_until = None;
     }
 
     /// Whether the disk has just run out of time for its batch. A disk that hangs reports no error.
@@ -196,6 +209,8 @@ impl GroupCommit {
 
     /// Whether a batch is on the disk.
     pub(crate) fn is_durable(&self, batch: BatchId) -> bool {
+        mistake!("a batch that waits for a later sync counts as durable" =>
+            if self.is_delayed(batch) { return true });
         let is_in_flight = self.in_flight.as_ref().is_some_and(|(id, _)| *id == batch);
         batch <= self.last && !is_in_flight
     }

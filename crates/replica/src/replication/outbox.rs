@@ -23,7 +23,9 @@ use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use likewise_state::chunk::ChunkWriter;
+use likewise_state::delta::Delta;
 use likewise_state::mistake;
+use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 
 use crate::limits::{
@@ -105,6 +107,30 @@ struct SentFrame {
     /// When the oldest entry began to wait.
     since: Duration,
     sent_at: Duration,
+}
+
+/// The entries that the last outbox has read from the state for a frame. The outboxes of several peers mostly have the same
+/// entries, and then only the first one reads the state. No entry may be added to an outbox while this exists.
+#[derive(Default)]
+pub(crate) struct LastRead {
+    /// The entries as they have waited.
+    waiting: Vec<EntryRef>,
+    /// The same entries without repeats, and their values.
+    read: (Vec<EntryRef>, Delta),
+}
+
+impl LastRead {
+    fn read(&mut self, waiting: Vec<EntryRef>, state: &State) -> (Vec<EntryRef>, Delta) {
+        if waiting != self.waiting {
+            let mut entries = waiting.clone();
+            // A like that has changed several times is sent once, with its present value.
+            entries.sort_unstable();
+            entries.dedup();
+            let delta = state.delta_of(&entries);
+            *self = Self { waiting, read: (entries, delta) };
+        }
+        self.read.clone()
+    }
 }
 
 impl Outbox {
@@ -250,6 +276,7 @@ impl Outbox {
         &mut self,
         tick: Duration,
         memory: Memory,
+        last_read: &mut LastRead,
         runtime: &Runtime,
     ) -> Option<Message> {
         let &Runtime { ref state, now, pace, .. } = runtime;
@@ -274,12 +301,8 @@ impl Outbox {
             self.due = now + self.frame_interval(tick);
             let since = self.waiting_since.take().unwrap_or(now);
             let taken = self.entries.len().min(self.bounds.frame_entries);
-            let mut entries: Vec<EntryRef> = self.entries.drain(..taken).collect();
-            // A like that has changed several times is sent once, with its present value.
-            entries.sort_unstable();
-            entries.dedup();
+            let (entries, delta) = last_read.read(self.entries.drain(..taken).collect(), state);
             self.waiting_since = (!self.entries.is_empty()).then_some(since);
-            let delta = state.delta_of(&entries);
             let frame =
                 self.next_frame(Some(self.taken), entries, delta.as_bytes().len(), since, now);
             self.taken += taken as u64;

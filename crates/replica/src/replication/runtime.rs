@@ -11,6 +11,7 @@ use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::Bounds;
 use crate::message::Message;
 use crate::output::Output;
+use crate::replication::load::Load;
 use crate::replication::pace::Pace;
 use crate::request::memory::Memory;
 
@@ -23,6 +24,7 @@ pub(crate) struct Runtime {
     /// The time of the present input.
     pub(crate) now: Duration,
     pub(crate) pace: Pace,
+    pub(super) load: Load,
     pub(crate) memory: Memory,
     /// Whether the journal takes writes.
     pub(crate) is_writable: bool,
@@ -42,6 +44,7 @@ impl Runtime {
             bounds,
             now: Duration::ZERO,
             pace: Pace::default(),
+            load: Load::default(),
             memory: Memory::Available,
             is_writable: true,
             inputs: 0,

@@ -19,7 +19,7 @@ use crate::cluster::health::Standing;
 use crate::cluster::member::{LinkId, NodeId, Peer};
 use crate::limits::{BACKLOG_TIMEOUT, PENDING_REPAIR_ROUNDS, TICK_MAX, TICK_MIN, TICK_PER_PEER};
 use crate::replication::backlogs::Backlogs;
-use crate::replication::outbox::{Mark, Outbox};
+use crate::replication::outbox::{LastRead, Mark, Outbox};
 use crate::replication::runtime::Runtime;
 use crate::request::memory::Memory;
 use crate::request::trace::TraceContext;
@@ -228,12 +228,17 @@ impl Receivers {
         let peers = self.of_this_shard().count() as u32;
         // With more peers, each gets frames less often, so that the number of frames in a second stays bounded.
         let tick = (TICK_PER_PEER * peers).clamp(TICK_MIN, TICK_MAX);
-        let mut frames = Vec::new();
+        let further_tick = tick.max(runtime.load.tick_of_further_nodes(runtime.now));
+        let (mut frames, mut last_read) = (Vec::new(), LastRead::default());
         self.frames_due = Duration::MAX;
         for receiver in self.by_node.values_mut() {
-            // No client waits for changes of slots that only one side serves, and each frame costs the peer a sync.
-            let tick = if receiver.wanted.is_apart { TICK_MAX } else { tick };
-            while let Some(frame) = receiver.outbox.poll(tick, memory, runtime) {
+            let tick = match receiver {
+                // No client waits for changes of slots that only one side serves, and each frame costs the peer a sync.
+                _ if receiver.wanted.is_apart => TICK_MAX,
+                _ if receiver.is_same_shard && !receiver.write_sets.is_of_voter() => further_tick,
+                _ => tick,
+            };
+            while let Some(frame) = receiver.outbox.poll(tick, memory, &mut last_read, runtime) {
                 frames.push((receiver.link, frame));
             }
             self.frames_due = self.frames_due.min(receiver.outbox.next_deadline());

@@ -63,6 +63,11 @@ impl WriteSetProgress {
         self.voter = voter;
     }
 
+    /// Whether the peer is a voter.
+    pub(super) const fn is_of_voter(&self) -> bool {
+        self.voter.is_some()
+    }
+
     /// The peer has made all frames up to this one durable.
     pub(super) fn acknowledged(&mut self, frame: u64) {
         while let Some((_, Range { end, .. })) =
