@@ -400,6 +400,8 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
                             || !self.journal.is_unsynced(),
                         "with `Durability::Always`, a batch is reported only after its sync"
                     );
+                    // A client that has its answer must find its write in the statistics.
+                    self.publish_stats();
                     (self.on_event)(Event::Persisted(last));
                 }
                 Err(error) if error.is_transient() && !closing => return self.stall(error),

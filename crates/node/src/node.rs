@@ -39,6 +39,7 @@ use likewise_replica::cluster::shard::{OwnShard, Shard};
 use likewise_replica::cluster::start::Start;
 use likewise_replica::input::Input;
 use likewise_replica::membership::Member;
+use likewise_replica::message::Message;
 use likewise_replica::quorum::status::QuorumStatus;
 use likewise_replica::replica::Replica;
 use likewise_replica::replication::peers::{OwnChanges, PeerStatus, RepairMetrics};
@@ -114,7 +115,7 @@ pub struct Node(Arc<Shared>);
 struct Shared {
     name: String,
     state: Arc<State>,
-    turns: Turns<EventLoop>,
+    turns: Arc<Turns<EventLoop>>,
     /// Merges writes on request threads. `None` with voters, and if writes wait for copies.
     shared_batch: Option<Arc<SharedBatch>>,
     queued: Arc<AtomicU64>,
@@ -275,8 +276,9 @@ impl Node {
         };
         let queued = Arc::<AtomicU64>::default();
         let erase_within = journal.as_ref().map(Journal::erase_within);
+        let turns = Arc::new(Turns::new(events, !waits_for_syncs));
         let writer =
-            journal.map(|journal| start_writer(journal, state.clone(), &events, queued.clone()));
+            journal.map(|journal| start_writer(journal, state.clone(), &turns, queued.clone()));
         let replica = Replica::new(me, state.clone())
             .with_copies(peer.copies.clone())
             .with_stopwatch(clock::stopwatch);
@@ -288,7 +290,7 @@ impl Node {
             shared_batch: replica.shared_batch(),
             watchlist: Watchlist::new(state.clone(), stream_log.clone()),
             state,
-            turns: Turns::new(events, !waits_for_syncs),
+            turns,
             queued,
             shed: AtomicU64::new(0),
             pace: SharedPace::default(),
@@ -419,7 +421,7 @@ impl Node {
         self.heard_peer();
         let permit = self.0.received.clone().acquire_owned().await.expect("it is never closed");
         // The node thread collects many writes for one sync, and answers a backlog of questions in few frames.
-        let is_quick = is_alone && is_read_or_reply(&message);
+        let is_quick = is_alone && (is_read_or_reply(&message) || Message::is_ack(&message));
         let event = Event::Received { link, message, _permit: permit };
         if is_quick {
             self.0.turns.queue(event);
@@ -496,13 +498,18 @@ fn start_thread()
 fn start_writer<D: Disk>(
     journal: Journal<D>,
     state: Arc<State>,
-    events: &EventSender<Event>,
+    turns: &Arc<Turns<EventLoop>>,
     queued: Arc<AtomicU64>,
 ) -> Writer {
-    let for_barriers = events.clone();
-    let events = events.clone();
-    let barrier = move || requests::blocking_barrier(&for_barriers, &queued);
-    Writer::spawn(journal, state, barrier, move |event| _ = events.send(Event::Journal(event)))
+    let (events, turns) = (turns.events.clone(), turns.clone());
+    let syncs_each_batch = journal.durability() == Durability::Always;
+    let barrier = move || requests::blocking_barrier(&events, &queued);
+    Writer::spawn(journal, state, barrier, move |event| {
+        let is_sync = syncs_each_batch && matches!(event, writer::Event::Persisted(_));
+        turns.queue(Event::Journal(event));
+        // After a sync, the journal thread has nothing to do until a turn hands it the next batch.
+        turns.run_at_most(usize::from(is_sync));
+    })
 }
 
 /// The node thread. Stop it after the servers, when no more writes arrive.

@@ -94,6 +94,9 @@ pub const GROUPS: usize = 128;
 /// Slots in a group.
 pub const GROUP_SLOTS: usize = SLOTS / GROUPS;
 
+/// The first byte of [`Message::Ack`].
+const ACK: u8 = 3;
+
 /// The first bytes of the two messages of forwarding.
 pub(crate) const FORWARD: u8 = 20;
 pub(crate) const FORWARDED: u8 = 21;
@@ -286,6 +289,12 @@ pub enum Message {
 }
 
 impl Message {
+    /// Whether an encoded message is an [acknowledgement](Self::Ack).
+    #[must_use]
+    pub fn is_ack(bytes: &[u8]) -> bool {
+        bytes.first() == Some(&ACK)
+    }
+
     /// The message as bytes.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
@@ -365,7 +374,7 @@ impl Message {
         match self {
             Self::Delta { .. } => (1, "Delta"),
             Self::Chunk { .. } => (2, "Chunk"),
-            Self::Ack { .. } => (3, "Ack"),
+            Self::Ack { .. } => (ACK, "Ack"),
             Self::Compare { .. } => (5, "Compare"),
             Self::Equal { .. } => (6, "Equal"),
             Self::Busy => (7, "Busy"),
@@ -446,7 +455,7 @@ impl Message {
                 let first = reader.byte()? != 0;
                 Self::Chunk { frame, first, chunk: reader.rest().to_vec() }
             }
-            3 => Self::Ack { frame: reader.varint()? },
+            ACK => Self::Ack { frame: reader.varint()? },
             5 => compare(&mut reader)?,
             6 => Self::Equal { bootstrapped: reader.byte()? != 0 },
             7 => Self::Busy,

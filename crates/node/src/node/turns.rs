@@ -11,7 +11,8 @@
 //! ```
 //!
 //! A small read of another shard passes an event loop three times: when the question leaves, at the other node, and when
-//! the reply arrives. The thread that has such an event tries to run the turn, even with `--durability always`.
+//! the reply arrives. The thread that has such an event tries to run the turn, even with `--durability always`. So does the
+//! thread that has a finished sync or the acknowledgement of a peer, because no further event would make that turn larger.
 
 use crate::sync::Mutex;
 use crate::sync::atomic::{AtomicBool, AtomicUsize, Ordering, fence};
@@ -162,10 +163,18 @@ impl<L: Loop> Turns<L> {
     /// Runs turns as long as there are events of clients, unless another thread is running one. That thread looks for
     /// events after its turn, so either it sees the one of this thread, or this thread gets the lock.
     pub(crate) fn run_here(&self) {
-        for _ in 0..CLIENT_TURNS_MAX {
+        self.run_at_most(CLIENT_TURNS_MAX);
+    }
+
+    /// Like [`Self::run_here`], but leaves the events to the node thread that come in after this many turns.
+    pub(crate) fn run_at_most(&self, turns: usize) {
+        for turn_number in 0..=turns {
             fence(Ordering::SeqCst);
             if !self.has_events.load(Ordering::Relaxed) {
                 return;
+            }
+            if turn_number == turns {
+                return self.events.thread.unpark();
             }
             let Some(mut running) = self.running.try_lock() else { return };
             let Some(turn) = running.as_mut() else { return };
@@ -177,7 +186,6 @@ impl<L: Loop> Turns<L> {
                 self.events.thread.unpark();
             }
         }
-        self.events.thread.unpark();
     }
 
     fn turn(&self, running: &mut Running<L>) -> Next {
