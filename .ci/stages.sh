@@ -234,7 +234,7 @@ stage_long_simulator() {
     test_workspace --test simulator -- "${long_simulations[@]}"
     # The tests' simulator is optimized too.
     target/debug/likewise-sim --runs 4000
-    for scenario in moving one-copy one-copy-moving copies health clicks marks joins voters slips; do target/debug/likewise-sim --runs 1000 --scenario "$scenario"; done
+    for scenario in moving one-copy one-copy-moving copies health clicks marks joins voters slips load; do target/debug/likewise-sim --runs 1000 --scenario "$scenario"; done
 }
 
 stage_macos() { .ci/macos; }

@@ -25,7 +25,7 @@ jobs:
       fail-fast: false
       matrix:
         # The parts of .ci/nightly.
-        part: [simulator-default, simulator-moving, simulator-one-copy, simulator-one-copy-moving, simulator-copies, simulator-health, simulator-clicks, simulator-marks, simulator-joins, simulator-voters, simulator-slips, properties, clients, fuzzer, schedules, drills, mixed, disasters, hiccups, advisories]
+        part: [simulator-default, simulator-moving, simulator-one-copy, simulator-one-copy-moving, simulator-copies, simulator-health, simulator-clicks, simulator-marks, simulator-joins, simulator-voters, simulator-slips, simulator-load, properties, clients, fuzzer, schedules, drills, mixed, disasters, hiccups, advisories]
     steps:
       - uses: actions/checkout@v6
         with:

@@ -24,6 +24,8 @@ pub struct Bounds {
     pub sketch_step: usize,
     /// See [`FORWARDED_MAX`].
     pub forwarded: usize,
+    /// See [`LOAD_REQUESTS`].
+    pub load_requests: usize,
     /// See [`MOVED_CHUNK_BYTES`].
     pub moved_chunk_bytes: usize,
     /// See [`REST_PER_ENTRY`].
@@ -42,6 +44,7 @@ impl Default for Bounds {
             sketch_entries: SKETCH_ENTRIES_MAX,
             sketch_step: SKETCH_STEP,
             forwarded: FORWARDED_MAX,
+            load_requests: LOAD_REQUESTS,
             moved_chunk_bytes: MOVED_CHUNK_BYTES,
             rest_per_entry: REST_PER_ENTRY,
         }

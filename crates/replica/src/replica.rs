@@ -269,6 +269,7 @@ impl Replica {
             return Some(output);
         }
         // 5. Close the batch. It now has all changes of this turn, so they share one sync.
+        self.replication.hurry_own_copy();
         if let Some(batch) = self.next_batch() {
             return Some(batch);
         }
@@ -278,6 +279,10 @@ impl Replica {
         }
         // 7. The turn is over. Request threads learn how much waits for the disk, so that they respect the limits.
         self.replication.commit.publish_pending(self.replication.runtime.memory);
+        debug_assert!(
+            !self.replication.is_own_copy_put_off(),
+            "no click waits only for a sync that is put off"
+        );
         None
     }
 

@@ -23,6 +23,7 @@ use crate::clock::Clock;
 use crate::ledger::Ledger;
 use crate::model::Lengths;
 use crate::storage::Storage;
+use crate::world::load::LoadWatch;
 use crate::world::{
     Ballot, CallAttempt, ChoiceRequest, Confirmations, DeletionRequest, Observed, ShardRequests,
     Versions, Waiting,
@@ -138,6 +139,7 @@ pub(crate) struct Node {
     pub(crate) leaving: Option<Leaving>,
     /// What the checks of health have seen of it.
     pub(crate) observed: Observed,
+    pub(crate) load: LoadWatch,
 }
 
 impl Node {

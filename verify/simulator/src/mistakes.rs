@@ -5,6 +5,7 @@ use crate::scenario::Scenario::{self, Copies, Health, Joins, OneCopy, OneCopyMov
 mod asserted;
 mod clicks;
 mod joins;
+mod load;
 mod marks;
 mod variants;
 mod voters;
@@ -67,6 +68,7 @@ pub fn all() -> impl Iterator<Item = &'static Mistake> {
         .chain(joins::OF_JOINS)
         .chain(voters::OF_VOTERS)
         .chain(slips::OF_SLIPS)
+        .chain(load::OF_LOAD)
         .chain(asserted::ASSERTED)
 }
 

@@ -151,6 +151,13 @@ impl Options {
             Scenario::Joins => drawn.with_scene(&Scene::OF_JOINS),
             Scenario::Voters => drawn.with_electorates(),
             Scenario::Slips => drawn.with_slip(),
+            Scenario::Load => {
+                use Scenario::{Clicks, Copies, Default, Moving, Voters};
+                let like = [Default, Moving, Copies, Clicks, Voters][(seed % 5) as usize];
+                let mut options = Self::of(like, drawn.seed);
+                options.bounds.load_requests = 1;
+                options
+            }
         }
     }
 
@@ -453,6 +460,7 @@ fn bounds(rng: &mut Rng) -> Bounds {
         sketch_entries: *rng.choose(&[64, 128, 262_144]),
         sketch_step: *rng.choose(&[1, 5, 2_048]),
         forwarded: Bounds::default().forwarded,
+        load_requests: Bounds::default().load_requests,
         moved_chunk_bytes: 2 << 10,
         rest_per_entry: Duration::from_millis(1),
     }

@@ -186,6 +186,7 @@ impl Totals {
         sum.links_overflowed += run.links_overflowed;
         sum.rejected += run.rejected;
         sum.merged += run.merged;
+        sum.put_off_syncs += run.put_off_syncs;
         sum.stalls += run.stalls;
         sum.snapshots += run.snapshots;
         sum.repairs += run.repairs;

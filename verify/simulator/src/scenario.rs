@@ -30,6 +30,8 @@ pub enum Scenario {
     Voters,
     /// Users click at 1 to 7 nodes while an operator gets a name, a list, a shard or a data folder wrong, and then undoes that
     Slips,
+    /// Like `default`, `moving`, `copies`, `clicks` and `voters` in turn, but one waiting request puts a node under load
+    Load,
 }
 
 impl Scenario {
@@ -50,6 +52,7 @@ impl Scenario {
             Self::Default => 8_000_000_000,
             Self::Moving => 9_000_000_000,
             Self::Slips => 10_000_000_000,
+            Self::Load => 11_000_000_000,
         })
     }
 }

@@ -32,6 +32,7 @@ mod links;
 mod connections;
 mod requests;
 mod copies;
+pub(crate) mod load;
 mod health;
 mod marks;
 mod routine;
@@ -206,6 +207,8 @@ pub struct Stats {
     pub rejected: u64,
     /// Requests that were merged on the thread of the client.
     pub merged: u64,
+    /// Syncs that a node has put off.
+    pub put_off_syncs: u64,
     /// Times that a disk was full or could open no more files.
     pub stalls: u64,
     /// Snapshots.

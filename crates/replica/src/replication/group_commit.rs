@@ -177,6 +177,7 @@ impl GroupCommit {
     pub(crate) fn wait_for_later_sync(&mut self, waiter: Waiter, until: Duration) {
         self.delayed_until = match self.delayed_until {
             None if self.waiters.is_empty() => Some(until),
+            Some(_) if mistake!("each waiter puts the sync off anew") => Some(until),
             earlier => earlier.map(|earlier| earlier.min(until)),
         };
         self.waiters.push(waiter);

@@ -14,9 +14,7 @@ use std::time::Duration;
 
 use likewise_state::mistake;
 
-use crate::limits::{
-    LOAD_BATCHES, LOAD_ENTRIES, LOAD_REQUESTS, LOAD_TIME, SYNC_DELAY_UNDER_LOAD, TICK_UNDER_LOAD,
-};
+use crate::limits::{LOAD_BATCHES, LOAD_TIME, SYNC_DELAY_UNDER_LOAD, TICK_UNDER_LOAD};
 use crate::output::BatchId;
 
 /// Knows whether this node is under load.
@@ -29,11 +27,9 @@ pub(crate) struct Load {
 }
 
 impl Load {
-    /// Notes that a request with this many entries begins to wait for copies, and that so many requests wait now.
-    pub(super) fn note_request(&mut self, entries: usize, waiting: usize, now: Duration) {
-        if waiting >= LOAD_REQUESTS || entries >= LOAD_ENTRIES {
-            self.until = now + LOAD_TIME;
-        }
+    /// Notes that this node is under load now.
+    pub(super) fn note_load(&mut self, now: Duration) {
+        self.until = now + LOAD_TIME;
     }
 
     /// Notes that write sets of a peer are in this batch.
@@ -59,6 +55,8 @@ impl Load {
 
     /// The least time between two frames for a node that is no voter.
     pub(crate) fn tick_of_further_nodes(&self, now: Duration) -> Duration {
+        mistake!("a further node gets the longest tick under load" =>
+            if self.is_high(now) { return crate::limits::TICK_MAX });
         if self.is_high(now) { TICK_UNDER_LOAD } else { Duration::ZERO }
     }
 }

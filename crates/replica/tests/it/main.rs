@@ -11,6 +11,7 @@ mod durability;
 mod health;
 mod in_sync;
 mod joining;
+mod load;
 mod membership;
 mod memory;
 mod messages;

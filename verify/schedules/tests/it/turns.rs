@@ -48,7 +48,7 @@ impl Loop for EventLoop {
     }
 }
 
-/// Two clients and a peer send up to two events each, and wait for their answers.
+/// Two clients and another thread send up to two events each, and wait for their answers.
 fn run(is_shared: bool) {
     let (queue, events) = channel();
     let (start, started) = channel::<Arc<Turns<EventLoop>>>();
@@ -74,6 +74,10 @@ fn run(is_shared: bool) {
                     if thread_rng().gen_range(0..4) > 0 {
                         queued.run_turns();
                     }
+                } else if thread_rng().gen_range(0..2) == 0 {
+                    // The journal thread runs one turn after a sync, and none for its other events.
+                    assert!(turns.queue(Event::Request { reply }));
+                    turns.run_at_most(thread_rng().gen_range(0..=1));
                 } else {
                     assert!(turns.events.send(Event::Request { reply }));
                 }

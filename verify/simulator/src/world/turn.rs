@@ -87,8 +87,11 @@ impl World {
         let may_change = marks_answers || self.may_change_choice(machine, &Input::Tick, local);
         let asked = self.asked_nodes(machine);
         while let Some(output) = self.poll(machine) {
+            self.watch_load(machine, local);
             self.execute(machine, output);
         }
+        self.watch_load(machine, local);
+        self.check_load(machine, local);
         self.check_choice(machine, &asked, may_change);
         self.check_node(machine);
         self.observe_voter(machine);
@@ -101,10 +104,13 @@ impl World {
         match &input {
             // Messages before the close are still handled, even if this side has closed the link.
             Input::Received { link, message } => {
-                self.note_received(machine, *link, message);
+                self.note_received(machine, *link, message, local);
             }
             Input::Merged { .. } => node.merged.0 -= 1,
-            Input::Persisted { .. } => node.observed.persisting_since = None,
+            Input::Persisted { .. } => {
+                (node.observed.persisting_since, node.load.is_stopped) = (None, false);
+            }
+            Input::JournalStalled | Input::JournalFailed => node.load.is_stopped = true,
             Input::LinkClosed { link } => node.frames.retain(|(of, _), _| of != link),
             _ => {}
         }
@@ -121,6 +127,7 @@ impl World {
         node.replica.handle(input, local);
         let has_voters = node.me.voters.is_some();
         let dropped = occupied - node.state.occupied();
+        self.watch_load(machine, local);
         if has_voters {
             self.meet_own_writes(machine);
         }
@@ -141,6 +148,7 @@ impl World {
         let Some(node) = &mut self.machines[machine].node else { return };
         match output {
             Output::Persist { batch, delta, removals, identities, placement } => {
+                node.load.sync_began();
                 match &mut node.storage {
                     Some(storage) => {
                         let placement = placement.map(|save| PlacementFile {
@@ -244,7 +252,7 @@ impl World {
     }
 
     /// Keeps the entries of a peer's frame until its acknowledgement.
-    fn note_received(&mut self, machine: usize, link: LinkId, message: &[u8]) {
+    fn note_received(&mut self, machine: usize, link: LinkId, message: &[u8], local: Duration) {
         let number = message.len() as u64;
         let decoded = match Message::decode(message) {
             Ok(decoded) => decoded,
@@ -252,6 +260,8 @@ impl World {
                 return self.fail("all messages are valid", format!("n{machine}: {error}"));
             }
         };
+        let node = self.machines[machine].node.as_mut().expect("the node runs");
+        node.load.received(link, &decoded, local);
         self.check_questions(machine, &decoded, false);
         self.note_write_set(machine, &decoded, false);
         self.note_copy_request(machine, link, &decoded);
@@ -300,6 +310,10 @@ impl World {
     /// Checks that an acknowledged frame is durable.
     fn note_sent(&mut self, machine: usize, (link, end): (LinkId, ConnectionEnd), message: &[u8]) {
         let Ok(decoded) = Message::decode(message) else { return };
+        let host = &mut self.machines[machine];
+        if let Some(node) = &mut host.node {
+            node.load.sent(link, &decoded, host.clock.shows(self.now));
+        }
         self.check_questions(machine, &decoded, true);
         self.check_told(machine, &decoded);
         self.check_handover(machine, &decoded);

@@ -7,8 +7,8 @@ use std::time::Duration;
 use likewise_sim::options::{Options, Scene, Slip};
 use likewise_sim::run::Totals;
 use likewise_sim::scenario::Scenario::{
-    self, Clicks, Copies, Default, Health, Joins, Marks, Moving, OneCopy, OneCopyMoving, Slips,
-    Voters,
+    self, Clicks, Copies, Default, Health, Joins, Load, Marks, Moving, OneCopy, OneCopyMoving,
+    Slips, Voters,
 };
 use likewise_sim::schedule::{Fault, Kind, Planned};
 use likewise_sim::world::World;
@@ -180,6 +180,12 @@ fn runs_with_zones_pass_and_lose_disks() {
 fn runs_with_plain_clicks_pass_and_check_many_clicks() {
     let Totals { runs, stats, .. } = totals_of(Clicks, 0..RUNS / 4);
     assert!(stats.plain_clicks > 50 * runs && stats.abandoned_clicks > runs, "{stats:?}");
+}
+
+#[test]
+fn runs_under_load_pass_and_put_off_syncs() {
+    let Totals { runs, stats, .. } = totals_of(Load, 0..RUNS / 8);
+    assert!(stats.put_off_syncs > 20 * runs, "{stats:?}");
 }
 
 #[test]
