@@ -13,6 +13,7 @@
 //! peer does not read, messages for it collect in a queue, and when that is full the node closes the link: the event
 //! loop must never wait for a peer.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,7 +21,7 @@ use likewise_replica::cluster::member::{Direction, NodeId, Peer};
 use tokio::io::{ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::{interval, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::io::{InspectReader, InspectWriter};
 
 use crate::cluster::Shared;
@@ -30,6 +31,7 @@ use crate::cluster::gossip::Command;
 use crate::cluster::links::handshake::SecureChannel;
 use crate::cluster::links::link_error::LinkError;
 use crate::cluster::links::stream::{FrameReader, FrameWriter};
+use crate::node::Node;
 
 /// Replica messages in the queue of a link. When it is full, the link is closed, and repair finds what the peer lacks
 /// when the next one opens. Of these messages at most 32 are frames of likes. The rest is room for quorum messages:
@@ -42,7 +44,8 @@ const NOTICES_MAX: usize = 16;
 /// Messages that are encrypted and written to the socket together.
 const BATCH_MAX: usize = 16;
 
-/// Time between two keep-alives on an idle link.
+/// The longest time between two messages on a link. A keep-alive leaves at the last full second of the node's uptime before that
+/// time is over. So an idle node wakes up once for the keep-alives of all its links.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// A link on which nothing arrives for so long is dead. TCP alone may need many minutes to notice that a peer is gone.
@@ -103,7 +106,7 @@ pub(crate) async fn carry(
     };
     tokio::select! {
         ended = receive(&guard, commands, reader, faults.clone()) => ended,
-        ended = send(writer, messages, notices, facts, faults) => ended,
+        ended = send(&shared.node, writer, messages, notices, facts, faults) => ended,
     }
 }
 
@@ -157,14 +160,15 @@ async fn next(
 }
 
 async fn send(
+    node: &Node,
     mut writer: FrameWriter<WriteHalf<Connection>>,
     mut messages: mpsc::Receiver<Vec<u8>>,
     mut notices: mpsc::Receiver<Vec<u8>>,
     mut facts: Option<FactsToSend>,
     mut faults: Option<PeerFaults>,
 ) -> Result<(), LinkError> {
-    // The first tick is at once. The accepter of a link waits for that frame before it uses the link.
-    let mut keep_alive = interval(KEEP_ALIVE_INTERVAL);
+    // The first keep-alive leaves at once. The accepter of a link waits for that frame before it uses the link.
+    let mut keep_alive = pin!(sleep(Duration::ZERO));
     let mut batch = Vec::with_capacity(BATCH_MAX);
     while let Ok(first_notice) = notices.try_recv() {
         writer.write(&[&[NOTICE], &*first_notice].concat())?;
@@ -179,7 +183,6 @@ async fn send(
                 for message in batch.drain(..) {
                     writer.write(&message)?;
                 }
-                keep_alive.reset();
             }
             Some(notice) = notices.recv() => {
                 writer.write(&[&[NOTICE], &*notice].concat())?;
@@ -187,8 +190,10 @@ async fn send(
             Some(facts) = async { facts.as_mut()?.next().await } => {
                 writer.write(&[&[FACTS], &*facts].concat())?;
             }
-            _ = keep_alive.tick() => writer.write(&[])?,
+            () = &mut keep_alive => writer.write(&[])?,
         }
+        let into_second = Duration::from_nanos(node.uptime().subsec_nanos().into());
+        keep_alive.as_mut().reset(Instant::now() + KEEP_ALIVE_INTERVAL - into_second);
         if let Some(faults) = &mut faults {
             timeout(WRITE_TIMEOUT, faults.restored()).await.map_err(|_| LinkError::WriteTimeout)?;
         }
