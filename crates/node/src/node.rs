@@ -11,8 +11,7 @@
 //!   │                          │ ──> links to the peers      │
 //!   │                          │ batch ────────────────────> │
 //!   │                          │                             │ write, fsync
-//!   │                          │ <─────────────── persisted  │
-//!   │ <───────────── outcome   │                             │
+//!   │ <──────────────────────────────────────────── outcome  │ runs a turn
 //! ```
 //!
 //! Without syncs, the request handler does all of this itself if it can: see [`turns`] and [`likewise_journal::writer`].
@@ -20,7 +19,7 @@
 //! Reads of this node's posts skip the queue: [`reads`] goes to the shared [`State`], and [`streams`] also to the change log.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, mpsc as std_mpsc};
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -120,6 +119,8 @@ struct Shared {
     shared_batch: Option<Arc<SharedBatch>>,
     queued: Arc<AtomicU64>,
     shed: AtomicU64,
+    /// Whether the event loop has exactly one unanswered write.
+    has_one_write: AtomicBool,
     pace: SharedPace,
     journal: Option<SharedStats>,
     folder_watch: Option<FolderWatch>,
@@ -293,6 +294,7 @@ impl Node {
             turns,
             queued,
             shed: AtomicU64::new(0),
+            has_one_write: AtomicBool::new(false),
             pace: SharedPace::default(),
             journal: writer.as_ref().map(Writer::stats),
             folder_watch: writer.as_ref().and_then(Writer::watch),
@@ -421,9 +423,12 @@ impl Node {
         self.heard_peer();
         let permit = self.0.received.clone().acquire_owned().await.expect("it is never closed");
         // The node thread collects many writes for one sync, and answers a backlog of questions in few frames.
-        let is_quick = is_alone && (is_read_or_reply(&message) || Message::is_ack(&message));
+        let is_read = is_read_or_reply(&message);
+        // Under load, a turn for each acknowledgement would start syncs that the frames of other links just miss.
+        let is_for_one_client =
+            Message::is_ack(&message) && self.0.has_one_write.load(Ordering::Relaxed);
         let event = Event::Received { link, message, _permit: permit };
-        if is_quick {
+        if is_alone && (is_read || is_for_one_client) {
             self.0.turns.queue(event);
             self.0.turns.run_here();
         } else {

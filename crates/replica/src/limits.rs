@@ -120,17 +120,18 @@ pub const TICK_MIN: Duration = Duration::from_millis(5);
 /// The longest tick.
 pub const TICK_MAX: Duration = Duration::from_millis(100);
 
-/// A node is under load while this many requests wait for copies, or one request with [`LOAD_ENTRIES`] entries.
+/// A node is under load while this many requests wait for copies.
 pub const LOAD_REQUESTS: usize = 4;
-
-/// See [`LOAD_REQUESTS`].
-pub const LOAD_ENTRIES: usize = 256;
 
 /// How long a node then stays under load.
 pub const LOAD_TIME: Duration = Duration::from_millis(100);
 
-/// A node under load expects more write sets of its peers if one of its last so many batches had some.
-pub const LOAD_BATCHES: u64 = 2;
+/// A node under load expects another write set of a peer if the last one has come within this many batches, and also within
+/// [`PEER_WRITE_TIME`].
+pub const PEER_WRITE_BATCHES: u64 = 2;
+
+/// See [`PEER_WRITE_BATCHES`].
+pub const PEER_WRITE_TIME: Duration = Duration::from_millis(20);
 
 /// How long a node under load may put off a sync.
 pub const SYNC_DELAY_UNDER_LOAD: Duration = Duration::from_millis(10);

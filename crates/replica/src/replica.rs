@@ -241,9 +241,7 @@ impl Replica {
     pub fn poll_output(&mut self) -> Option<Output> {
         // 1. Answers go first, because clients wait for them. A step of an erasure can produce one.
         self.replication.sweep();
-        if self.replication.answers.is_empty() {
-            self.replication.answer_copied(|| self.role.open_for_redos());
-        }
+        self.replication.answer_copied(|| self.role.open_for_redos());
         if let Some(answer) = self.next_answer() {
             return Some(answer);
         }

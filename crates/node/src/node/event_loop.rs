@@ -15,7 +15,8 @@
 //!
 //! The replica has at most one batch at the journal. Writes that arrive while it is being synced are merged into
 //! the state at once and collect in the next batch, which leaves when the first is durable. So the batch size
-//! follows the speed of the disk, without a timer, and each client waits for two syncs at most. Submitting
+//! follows the speed of the disk, and each client waits for two syncs at most. Only a voter under load may let a batch
+//! wait for more writes. Submitting
 //! a second batch during the sync would save idle time of the disk, but make batches smaller and syncs more frequent:
 //! each sync would serve a third of the waiting clients instead of half.
 
@@ -290,6 +291,7 @@ impl EventLoop {
         // The view comes first, because a change of the health wakes a task that tells the peers this node's voter status.
         self.publish_view(now);
         let shared = &self.node.0;
+        shared.has_one_write.store(self.writes.len() == 1, Ordering::Relaxed);
         shared.pace.set_clicks_until(self.replica.clicks_until());
         let decided = Decided::by(&self.replica);
         if self.decided != decided {

@@ -12,7 +12,7 @@
 //!
 //! A small read of another shard passes an event loop three times: when the question leaves, at the other node, and when
 //! the reply arrives. The thread that has such an event tries to run the turn, even with `--durability always`. So does the
-//! thread that has a finished sync or the acknowledgement of a peer, because no further event would make that turn larger.
+//! thread that has a finished sync, or the acknowledgement that the only client waits for.
 
 use crate::sync::Mutex;
 use crate::sync::atomic::{AtomicBool, AtomicUsize, Ordering, fence};

@@ -2,11 +2,11 @@
 //!
 //! A node is *under load* while several of its clients wait for copies at once. A calm node puts off nothing.
 //!
-//! | what waits | for at most | why that delays no click |
+//! | what waits | for at most | what a click loses |
 //! |---|---|---|
-//! | the sync of this node's own clicks, if other voters write too | [`SYNC_DELAY_UNDER_LOAD`] | The click also needs the sync of a peer. The wait ends when the click has its copies, and usually earlier, when the write set of a peer needs a sync. |
-//! | the sync of a frame from the outbox of a peer | the same | Clicks wait only for write sets. |
-//! | the frames for a node that is no voter | [`TICK_UNDER_LOAD`] | Such a node confirms no click. |
+//! | the sync of this node's own clicks, if other voters write too | [`SYNC_DELAY_UNDER_LOAD`] | Usually nothing, because the write set of a peer starts the sync before the click has its copies. Otherwise the sync begins when the click has them, and the click loses the time of that sync. |
+//! | the sync of a frame from the outbox of a peer | the same | Nothing, because clicks wait only for write sets. |
+//! | the outbox of a node that is no voter | [`TICK_UNDER_LOAD`] | Nothing, for the same reason. |
 //!
 //! No answer and no acknowledgement leaves any earlier for this. Each still waits until its batch is durable.
 
@@ -14,7 +14,9 @@ use std::time::Duration;
 
 use likewise_state::mistake;
 
-use crate::limits::{LOAD_BATCHES, LOAD_TIME, SYNC_DELAY_UNDER_LOAD, TICK_UNDER_LOAD};
+use crate::limits::{
+    LOAD_TIME, PEER_WRITE_BATCHES, PEER_WRITE_TIME, SYNC_DELAY_UNDER_LOAD, TICK_UNDER_LOAD,
+};
 use crate::output::BatchId;
 
 /// Knows whether this node is under load.
@@ -22,8 +24,8 @@ use crate::output::BatchId;
 pub(crate) struct Load {
     /// Until when this node is under load.
     until: Duration,
-    /// The last batch that had write sets of a peer.
-    with_write_sets: Option<BatchId>,
+    /// The batch and the time of the last write set of a peer.
+    last_write_set: Option<(BatchId, Duration)>,
 }
 
 impl Load {
@@ -33,8 +35,8 @@ impl Load {
     }
 
     /// Notes that write sets of a peer are in this batch.
-    pub(super) const fn note_write_sets(&mut self, batch: BatchId) {
-        self.with_write_sets = Some(batch);
+    pub(super) const fn note_write_sets(&mut self, batch: BatchId, now: Duration) {
+        self.last_write_set = Some((batch, now));
     }
 
     fn is_high(&self, now: Duration) -> bool {
@@ -49,7 +51,8 @@ impl Load {
     /// The same for the clicks of this node, which are in the batch `next`. They wait only if the write sets of peers have
     /// lately come about as often as this node syncs. Otherwise the two syncs of a click would just follow each other.
     pub(super) fn later_own_sync(&self, next: BatchId, now: Duration) -> Option<Duration> {
-        let do_peers_write = self.with_write_sets.is_some_and(|it| next.0 <= it.0 + LOAD_BATCHES);
+        let (batch, at) = self.last_write_set?;
+        let do_peers_write = next.0 <= batch.0 + PEER_WRITE_BATCHES && now < at + PEER_WRITE_TIME;
         self.later_sync(now).filter(|_| do_peers_write)
     }
 

@@ -1,7 +1,8 @@
 //! What a node puts off under load. The simulator checks the same rules among faults.
 
 use likewise_replica::limits::{
-    Bounds, LOAD_REQUESTS, LOAD_TIME, SYNC_DELAY_UNDER_LOAD, TICK_MIN, TICK_UNDER_LOAD,
+    Bounds, LOAD_REQUESTS, LOAD_TIME, PEER_WRITE_BATCHES, PEER_WRITE_TIME, SYNC_DELAY_UNDER_LOAD,
+    TICK_MIN, TICK_UNDER_LOAD,
 };
 
 use super::cluster::Cluster;
@@ -57,7 +58,28 @@ fn clicks_wait_for_a_later_sync_only_under_load_and_while_peers_write() {
     assert!(!syncs_at_once(&mut cluster, 1));
     let mut cluster = loaded();
     cluster.run_for(LOAD_TIME);
+    let_a_peer_write(&mut cluster);
     assert!(syncs_at_once(&mut cluster, 1), "the load is over");
+    let mut cluster = loaded();
+    cluster.run_for(PEER_WRITE_TIME);
+    assert!(syncs_at_once(&mut cluster, 1), "the peer has stopped writing");
+    let mut cluster = loaded();
+    for _ in 0..PEER_WRITE_BATCHES {
+        let requests = click(&mut cluster, 0, 1);
+        await_answers(&mut cluster, 0, &requests);
+    }
+    assert!(syncs_at_once(&mut cluster, 1), "the peer writes less often than this node syncs");
+}
+
+#[test]
+fn one_client_is_no_load_however_large_its_request_is() {
+    let mut cluster = four_nodes();
+    let_a_peer_write(&mut cluster);
+    cluster.nodes[0].disk_is_paused = true;
+    let mut writes = Writes::default();
+    (0..1_000).for_each(|n| writes.push(like(&format!("bulk-{n}")), Action::Like, None, None));
+    cluster.write_all(0, writes);
+    assert!(!cluster.nodes[0].unpersisted.is_empty());
 }
 
 /// A cluster whose node 0 is under load, and has just synced the write set of a peer.
@@ -70,7 +92,7 @@ fn loaded() -> Cluster {
 }
 
 #[test]
-fn a_click_whose_sync_is_put_off_takes_one_round_trip() {
+fn a_sync_that_is_put_off_begins_when_the_click_has_its_copies() {
     let mut cluster = loaded();
     let requests = click(&mut cluster, 0, 1);
     assert_eq!(await_answers(&mut cluster, 0, &requests), 2 * cluster.latency);

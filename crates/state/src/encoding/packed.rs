@@ -24,7 +24,7 @@ use crate::encoding::codec::{
 /// The most bytes that an entry takes besides its ids: three lengths, the number and the time.
 const ENTRY_BYTES_MORE: usize = 2 + 1 + 2 + 10 + 4;
 
-/// A list that grows by more than this many bytes only doubles.
+/// A small list grows fourfold, but by at most this many bytes. A larger list doubles.
 const SMALL_LIST_BYTES: usize = 4 << 10;
 
 /// An append-only list of (entry, number, time).
@@ -151,7 +151,6 @@ impl Packed {
     }
 
     /// Prepares the list for this many more bytes of entries. Most lists have one entry, and get just the room for that one.
-    /// Any other small list grows fourfold.
     #[inline]
     fn make_room(&mut self, bytes: usize) {
         let len = self.bytes.len();

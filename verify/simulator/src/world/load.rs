@@ -101,8 +101,8 @@ impl World {
             watch.put_off_since = None;
         }
 
-        // While slots move, some frames for the other shard are further apart.
-        if !has_moves && backlog.outbox > 0 && backlog.in_flight == 0 {
+        // Some frames for another shard are further apart.
+        if self.options.shards == 1 && backlog.outbox > 0 && backlog.in_flight == 0 {
             let is_loaded = watch.was_loaded(TICK_UNDER_LOAD, local);
             let tick = if is_loaded { TICK_UNDER_LOAD } else { TICK_MIN };
             let of_distance = watch.slowest_ack / FRAMES_PER_ROUND_TRIP;
