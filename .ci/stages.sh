@@ -203,7 +203,7 @@ stage_harness() {
 
 stage_bench() {
     install_for_nodes
-    from_debian :postgresql nginx:nginx-light openssl redis-server
+    from_debian :postgresql nginx:nginx-light redis-server
     from_conda valkey-server
     use_release_binary
     # PostgreSQL runs under an account of its own, which may have no access to the checkout.
@@ -212,7 +212,6 @@ stage_bench() {
     test_workspace --test bench
     test_workspace --bench service --bench repair --bench convergence -- --quick
     bench/packages/run 1
-    PYTHONPATH=clients/python/src python3 bench/packages/feeds.py 1
 }
 
 stage_counts() {

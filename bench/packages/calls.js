@@ -14,7 +14,6 @@ import { Likewise } from "likewise";
  * @property {string[]} posts
  * @property {string[]} readers
  * @property {string[][]} feeds
- * @property {string} popular
  * @property {string} counters the key of Valkey's hash with the counts
  */
 /** @typedef {() => Promise<unknown>} Call */
@@ -37,7 +36,6 @@ const nextPost = cycle(facts.posts);
 const nextReader = cycle(facts.readers);
 const nextFeed = cycle(facts.feeds);
 const ours = new Likewise(facts.url, { token: facts.token });
-const hurried = new Likewise(facts.url, { token: facts.token, deadline: 5000 });
 
 /**
  * @param {Redis} theirs
@@ -50,20 +48,10 @@ function jobs(theirs) {
     const posts = nextFeed();
     return theirs.fcall("feed", 1 + posts.length, nextReader(), ...posts);
   };
-  const theirFeedWithCounters = () => {
-    const posts = nextFeed();
-    return theirs.pipeline().hmget(facts.counters, ...posts).zmscore(nextReader(), ...posts).exec();
-  };
   return {
     count: [() => ours.count(nextPost()), () => theirs.zcard(nextPost())],
-    "count with a deadline": [() => hurried.count(nextPost()), () => theirs.zcard(nextPost())],
     like: [() => ours.like(nextPost(), nextReader()), theirLike],
     "feed of 50": [ourFeed, theirFeed],
-    "feed of 50, counters": [ourFeed, theirFeedWithCounters],
-    "newest 50": [
-      () => ours.likers(facts.popular, { order: "newest", limit: 50 }).page(),
-      () => theirs.zrevrange(facts.popular, 0, 49, "WITHSCORES"),
-    ],
   };
 }
 

@@ -61,7 +61,6 @@ def any_post() -> str:
 # The ids are drawn before the clock starts. The lengths are primes, so that pairs of a post and a user don't repeat.
 POSTS = [any_post() for _ in range(5003)]
 READERS = [user(dice.randrange(USERS)) for _ in range(4999)]
-POPULAR = post(1)
 FEEDS = [[any_post() for _ in range(50)] for _ in range(101)]
 next_post = itertools.cycle(POSTS).__next__
 next_reader = itertools.cycle(READERS).__next__
@@ -69,7 +68,7 @@ next_feed = itertools.cycle(FEEDS).__next__
 
 
 def fill(ours: Likewise, theirs: Any) -> None:
-    """The likes are distinct and one second apart, so that both servers list them in the same order."""
+    """The likes are distinct and one second apart."""
     theirs.function_load((Path(__file__).parent.parent / "valkey.lua").read_text())
     # The keys of a dictionary are distinct, and keep their order.
     distinct: dict[tuple[str, str], None] = {}
@@ -95,18 +94,6 @@ def their_feed(theirs: Any, posts: list[str], reader: str) -> Any:
     return theirs.fcall("feed", 1 + len(posts), reader, *posts)
 
 
-def their_feed_with_counters(theirs: Any, posts: list[str], reader: str) -> Any:
-    return theirs.pipeline(transaction=False).hmget(COUNTERS, posts).zmscore(reader, posts).execute()
-
-
-def our_newest(ours: Likewise | AsyncLikewise) -> Any:
-    return ours.likers(POPULAR, order="newest", page_size=50).page()
-
-
-def their_newest(theirs: Any) -> Any:
-    return theirs.zrevrange(POPULAR, 0, 49, withscores=True)
-
-
 def check_answers(ours: Likewise, theirs: Any) -> None:
     """Exits unless both servers give the same answers."""
 
@@ -114,28 +101,22 @@ def check_answers(ours: Likewise, theirs: Any) -> None:
         if our_answer != their_answer:
             sys.exit(f"error: the servers disagree about {what}: {our_answer} and {their_answer}")
 
-    newest = [(like["user"], datetime.fromisoformat(like["at"]).timestamp()) for like in our_newest(ours).items]
-    compare("the newest likes", newest, [(liker, at) for liker, at in their_newest(theirs)])
     posts, reader = FEEDS[0], user(USERS)
     for liked in posts[:5]:
         compare("the count after a like", ours.like(liked, reader)["likes"], their_like(theirs, liked, reader))
     feed = [(entry["likes"], entry["liked"]) for entry in ours.query(posts, user=reader)]
-    for ask in (their_feed, their_feed_with_counters):
-        counts, times = ask(theirs, posts, reader)
-        compare("a feed", feed, [(int(count or 0), at is not None) for count, at in zip(counts, times, strict=True)])
+    counts, times = their_feed(theirs, posts, reader)
+    compare("a feed", feed, [(count, at is not None) for count, at in zip(counts, times, strict=True)])
 
 
-def jobs(ours: Likewise | AsyncLikewise, hurried: Likewise | AsyncLikewise, theirs: Any) -> dict[str, Job]:
+def jobs(ours: Likewise | AsyncLikewise, theirs: Any) -> dict[str, Job]:
     def our_feed() -> Any:
         return ours.query(next_feed(), user=next_reader())
 
     return {
         "count": (lambda: ours.count(next_post()), lambda: theirs.zcard(next_post())),
-        "count with a deadline": (lambda: hurried.count(next_post()), lambda: theirs.zcard(next_post())),
         "like": (lambda: ours.like(next_post(), next_reader()), lambda: their_like(theirs, next_post(), next_reader())),
         "feed of 50": (our_feed, lambda: their_feed(theirs, next_feed(), next_reader())),
-        "feed of 50, counters": (our_feed, lambda: their_feed_with_counters(theirs, next_feed(), next_reader())),
-        "newest 50": (lambda: our_newest(ours), lambda: their_newest(theirs)),
     }
 
 
@@ -178,18 +159,18 @@ def main(url: str, port: int, rounds: int, script: str) -> None:
     fill(ours, theirs)
     check_answers(ours, theirs)
     print("| client | call | Likewise | Valkey | Valkey ÷ Likewise |\n|---|---|---:|---:|---:|")
-    measure("Python", jobs(ours, Likewise(url, token=token, deadline=5), theirs), rounds, one_at_a_time)
+    measure("Python", jobs(ours, theirs), rounds, one_at_a_time)
 
     with asyncio.Runner() as runner:
-        clients = AsyncLikewise(url, token=token), AsyncLikewise(url, token=token, deadline=5)
+        our_client = AsyncLikewise(url, token=token)
         their_client = redis.asyncio.Redis(host="127.0.0.1", port=port, decode_responses=True, socket_timeout=5)
         client = f"asyncio, {AT_ONCE} at once"
-        measure(client, jobs(*clients, their_client), rounds, lambda call: runner.run(many_at_once(call)))
-        for opened in (*clients, their_client):
+        measure(client, jobs(our_client, their_client), rounds, lambda call: runner.run(many_at_once(call)))
+        for opened in (our_client, their_client):
             runner.run(opened.aclose())
 
     # In reverse order, the readers give likes that the Python clients have not given.
-    ids = {"posts": POSTS, "readers": READERS[::-1], "feeds": FEEDS, "popular": POPULAR, "counters": COUNTERS}
+    ids = {"posts": POSTS, "readers": READERS[::-1], "feeds": FEEDS, "counters": COUNTERS}
     facts = {"url": url, "token": token, "port": port, "rounds": rounds, "calls": CALLS, "atOnce": AT_ONCE, **ids}
     output = subprocess.check_output(["node", script], input=json.dumps(facts), text=True)
     for line in output.splitlines():

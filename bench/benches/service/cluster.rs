@@ -13,7 +13,7 @@ use crate::node::Node;
 use crate::service::Durability;
 
 /// The names of the nodes.
-const NAMES: [&str; 10] = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"];
+const NAMES: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
 
 /// How long nodes may take to become equal after a load.
 const EQUAL_TIMEOUT: Duration = Duration::from_secs(600);
@@ -22,11 +22,6 @@ const EQUAL_TIMEOUT: Duration = Duration::from_secs(600);
 fn view(connection: &mut Connection) -> View {
     let body = connection.get("/v1/cluster");
     serde_json::from_str(&body).expect("the response is JSON")
-}
-
-/// Starts a cluster whose nodes have these flags, and sync every like before they acknowledge it.
-pub(crate) fn start(folder: &Path, size: usize, flags: &[&str]) -> Vec<Node> {
-    start_each(folder, size, Durability::Always, |_, setup| setup.with(flags))
 }
 
 /// Puts the node with this number into its shard. A single shard means that there is no list of them.
@@ -40,11 +35,10 @@ pub(crate) fn in_shard(setup: Setup, number: usize, shards: usize) -> Setup {
 }
 
 /// Starts a cluster, and waits until every node is ready and connected with all others. `adapt` receives the number of each
-/// node, and changes its setup. The first three nodes of a shard are its voters, unless they have one copy.
-pub(crate) fn start_each(
+/// node, and changes its setup. The first three nodes of a shard are its voters.
+pub(crate) fn start(
     folder: &Path,
     size: usize,
-    durability: Durability,
     adapt: impl Fn(usize, Setup) -> Setup,
 ) -> Vec<Node> {
     std::fs::create_dir_all(folder).expect("the folder can be created");
@@ -52,7 +46,7 @@ pub(crate) fn start_each(
     let setup = |number: usize| adapt(number, Setup::new(NAMES[number], folder));
     for mut setup in with_voters((0..size).map(setup)) {
         setup.joins.extend(nodes.first().map(|first| first.child.address.clone()));
-        nodes.push(Node::start(setup, durability));
+        nodes.push(Node::start(setup, Durability::Always));
     }
     wait_until_connected(&nodes);
     nodes

@@ -6,7 +6,6 @@
 mod workloads;
 mod answers;
 mod memory;
-pub(crate) mod clicks;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -35,13 +34,9 @@ const ALL: [Protocol; 6] =
     [Http, RedisPort, Protocol::Valkey, ValkeyWithCounters, Sql, Protocol::FixedResponse];
 
 /// The columns with ratios: a name, the dividend and the divisor.
-const RATIOS: [(&str, Protocol, Protocol); 6] = [
-    ("HTTP ÷", Http, Protocol::Valkey),
-    ("Redis port ÷", RedisPort, Protocol::Valkey),
-    ("HTTP ÷", Http, ValkeyWithCounters),
-    ("Redis port ÷", RedisPort, ValkeyWithCounters),
-    ("HTTP ÷", Http, Sql),
-    ("HTTP ÷", Http, Protocol::FixedResponse),
+const RATIOS: [(&str, Protocol, Protocol); 2] = [
+    ("HTTP ÷ Valkey", Http, Protocol::Valkey),
+    ("Redis port ÷ Valkey", RedisPort, Protocol::Valkey),
 ];
 
 /// A server is idle if its CPU time, which has a resolution of 10 ms, stays the same for this long.
@@ -49,7 +44,7 @@ const IDLE_WINDOW: Duration = Duration::from_millis(50);
 
 pub(crate) fn run(folder: &Path, scale: Scale) {
     // The tables have about 70 cells, and the whole part should take only minutes.
-    let scale = Scale { runs: scale.long_runs, time: scale.time * 3 / 5, ..scale };
+    let scale = Scale { time: scale.time * 3 / 5, ..scale };
     let cores = Cores::divide();
     let competitors = Competitors::find(folder);
     let comparison = Comparison { folder, scale, cores: &cores, competitors: &competitors };
@@ -141,7 +136,7 @@ impl Comparison<'_> {
             }
             Protocol::FixedResponse => {
                 let name = self.competitors.nginx.as_ref()?;
-                (name, Box::new(FixedResponse::start(&folder.join("nginx"), None)))
+                (name, Box::new(FixedResponse::start(&folder.join("nginx"))))
             }
         };
         Some(Server {
@@ -225,14 +220,9 @@ impl Servers {
     }
 
     fn print_head(&self, title: &str) {
-        let ratios = Vec::from_iter(self.ratios().map(|(name, _, theirs)| {
-            let is_version = |word: &&str| word.starts_with(|first: char| first.is_ascii_digit());
-            let words = self.all[theirs].name.split(' ').filter(|word| !is_version(word));
-            format!("{name} {}", Vec::from_iter(words).join(" "))
-        }));
         let mut columns = vec![""];
         columns.extend(self.all.iter().map(|server| server.name.as_str()));
-        columns.extend(ratios.iter().map(String::as_str));
+        columns.extend(self.ratios().map(|(name, ..)| name));
         print_head(title, &columns);
     }
 

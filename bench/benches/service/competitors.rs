@@ -20,11 +20,7 @@ pub(crate) struct Competitors {
 impl Competitors {
     /// Finds the installed servers whose accounts can access `folder`, and prints those that are skipped.
     pub(crate) fn find(folder: &Path) -> Self {
-        Self {
-            valkey: Self::find_valkey(),
-            postgres: find_postgres(folder),
-            nginx: Self::find_nginx(),
-        }
+        Self { valkey: Self::find_valkey(), postgres: find_postgres(folder), nginx: find_nginx() }
     }
 
     /// The same for Valkey alone.
@@ -37,15 +33,14 @@ impl Competitors {
         }
         valkey
     }
+}
 
-    /// The same for nginx alone.
-    pub(crate) fn find_nginx() -> Option<String> {
-        let nginx = nginx::version().map(|version| format!("nginx {version}"));
-        if nginx.is_none() {
-            skip("nginx: it is not installed");
-        }
-        nginx
+fn find_nginx() -> Option<String> {
+    let nginx = nginx::version().map(|version| format!("nginx {version}"));
+    if nginx.is_none() {
+        skip("nginx: it is not installed");
     }
+    nginx
 }
 
 /// The name and version of PostgreSQL, if it is installed and can access `folder`. Otherwise prints why it is skipped.

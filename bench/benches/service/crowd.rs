@@ -38,10 +38,10 @@ struct Outcome {
     share_of_core: f64,
 }
 
-pub(crate) fn run(folder: &Path, crate::Scale { overload: scale, .. }: crate::Scale) {
+pub(crate) fn run(folder: &Path, crate::Scale { overload: scale, long_runs, .. }: crate::Scale) {
     raise_limit_of_files();
     let cores = Cores::divide();
-    let runs = Vec::from_iter((0..scale.runs).map(|run| {
+    let runs = Vec::from_iter((0..long_runs).map(|run| {
         let (node, token) = cores.start_server(|| start(&folder.join(run.to_string())));
         block_on(measure(&node, &token, scale))
     }));
@@ -122,7 +122,7 @@ async fn longest_gap(mut stream: TcpStream, end: Instant) -> (Duration, TcpStrea
 
 /// Likes the post until `end`. Returns the time of each like, from when it was due.
 async fn like(address: SocketAddr, token: &str, end: Instant) -> Vec<Duration> {
-    let mut connection = Connection::plain(address).await.expect("the node takes the connection");
+    let mut connection = Connection::open(address).await.expect("the node takes the connection");
     let (mut due, mut times) = (Instant::now(), Vec::new());
     while due < end {
         sleep_until(due).await;

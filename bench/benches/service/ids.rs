@@ -4,7 +4,7 @@ use std::fmt::{self, Display};
 
 use crate::likes::Random;
 
-/// Posts of each author or site.
+/// Posts of each author.
 const POSTS_PER_AUTHOR: u32 = 10;
 
 /// A style of ids.
@@ -14,8 +14,6 @@ pub(crate) enum Ids {
     Short,
     /// Those of the AT Protocol: 70 bytes for a post, which has the 32 bytes of its author in it, and 32 for a user.
     At,
-    /// A URL of 64 bytes for a post, and 32 random characters for a user.
-    Url,
 }
 
 impl Ids {
@@ -23,7 +21,6 @@ impl Ids {
         match self {
             Self::Short => "short",
             Self::At => "at://",
-            Self::Url => "URLs",
         }
     }
 
@@ -40,7 +37,6 @@ impl Ids {
         fmt::from_fn(move |f| match self {
             Self::Short => write!(f, "user-{user:06}"),
             Self::At => write!(f, "did:plc:{}", Letters::<24>(user)),
-            Self::Url => Letters::<32>(user).fmt(f),
         })
     }
 
@@ -51,10 +47,6 @@ impl Ids {
             Self::At => {
                 let (author, key) = (self.user(author), Letters::<13>(post));
                 write!(f, "at:{slash}{slash}{author}{slash}app.bsky.feed.post{slash}{key}")
-            }
-            Self::Url => {
-                let (site, title) = (Letters::<12>(author), Letters::<22>(post));
-                write!(f, "https:{slash}{slash}{site}.example.com{slash}articles{slash}{title}")
             }
         })
     }

@@ -13,7 +13,7 @@ use crate::Scale;
 use crate::cluster;
 use crate::competitors::skip;
 use crate::cpu::CpuClock;
-use crate::figures::{grouped, median_by, print_head, print_row};
+use crate::figures::{median_by, print_head, print_row};
 use crate::http::call;
 use crate::likes::Random;
 use crate::load::Pool;
@@ -38,31 +38,21 @@ const POSTS: u32 = 10_000;
 /// A node with less than a core would start one worker, if it had its share from the start.
 const ONE_WORKER: [&str; 2] = ["env", "TOKIO_WORKER_THREADS=1"];
 
-/// A row of the table.
+/// A row of the table. The first three nodes of each shard are its voters.
 #[derive(Clone, Copy)]
 struct Shape {
+    name: &'static str,
     shards: usize,
     /// The nodes of each shard.
     nodes: usize,
-    min_copies: usize,
 }
 
-const fn shape(shards: usize, nodes: usize, min_copies: usize) -> Shape {
-    Shape { shards, nodes, min_copies }
-}
-
-const SHAPES: [Shape; 11] = [
-    shape(1, 1, 1),
-    shape(1, 2, 1),
-    shape(1, 3, 1),
-    shape(1, 6, 1),
-    shape(1, 2, 2),
-    shape(1, 3, 2),
-    shape(1, 6, 2),
-    shape(2, 1, 1),
-    shape(3, 1, 1),
-    shape(2, 3, 2),
-    shape(3, 2, 2),
+const SHAPES: [Shape; 5] = [
+    Shape { name: "one node", shards: 1, nodes: 1 },
+    Shape { name: "three voters", shards: 1, nodes: 3 },
+    Shape { name: "six nodes", shards: 1, nodes: 6 },
+    Shape { name: "two shards of one node", shards: 2, nodes: 1 },
+    Shape { name: "two shards of three voters", shards: 2, nodes: 3 },
 ];
 
 /// A column of the table.
@@ -98,10 +88,10 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         return skip(&format!("more_nodes: this account can't make a cgroup ({error})"));
     }
     raise_limit_of_files();
-    let (runs, time) = (scale.runs.min(3), scale.time * 2);
-    let mut columns = vec!["shards", "nodes of a shard", "`--min-copies`"];
+    let (runs, time) = (scale.runs, scale.time * 3 / 2);
+    let mut columns = vec!["cluster"];
     columns.extend(WORKLOADS.map(|workload| workload.name));
-    columns.extend(["least use of the CPU", "likes / counts a second of the single node"]);
+    columns.push("least use of the CPU");
     let title =
         format!("Rates divided by that of a single node: median of {runs} runs of {time:?}");
     print_head(&title, &columns);
@@ -111,11 +101,10 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         let single = Servers::single(&folder.join("single"));
         let cells = WORKLOADS.map(|workload| compare(&cluster, &single, workload, runs, time));
         let busy = cells.iter().map(|(cluster, _)| cluster.busy).fold(f64::MAX, f64::min);
-        let mut row = vec![shape.nodes.to_string(), shape.min_copies.to_string()];
-        row.extend(cells.map(|(cluster, single)| format!("{:.1}", cluster.rate / single.rate)));
+        let ratios = cells.map(|(cluster, single)| format!("{:.1}", cluster.rate / single.rate));
+        let mut row = Vec::from(ratios);
         row.push(format!("{:.0}%", busy * 100.0));
-        row.push([cells[0], cells[2]].map(|(_, single)| grouped(single.rate)).join(" / "));
-        print_row(&shape.shards.to_string(), &row);
+        print_row(shape.name, &row);
     }
 }
 
@@ -168,12 +157,10 @@ impl Servers {
         )
     }
 
-    fn cluster(folder: &Path, Shape { shards, nodes, min_copies }: Shape) -> Self {
-        let adapt = |number, setup: Setup| {
-            let setup = setup.under(&ONE_WORKER).with(&["--min-copies", &min_copies.to_string()]);
-            cluster::in_shard(setup, number, shards)
-        };
-        Self::limit(cluster::start_each(folder, shards * nodes, Durability::Always, adapt), shards)
+    fn cluster(folder: &Path, Shape { shards, nodes, .. }: Shape) -> Self {
+        let adapt =
+            |number, setup: Setup| cluster::in_shard(setup.under(&ONE_WORKER), number, shards);
+        Self::limit(cluster::start(folder, shards * nodes, adapt), shards)
     }
 
     fn limit(nodes: Vec<Node>, shards: usize) -> Self {

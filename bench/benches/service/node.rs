@@ -2,7 +2,6 @@
 
 use std::net::SocketAddr;
 
-use likewise_harness::client::metric;
 use likewise_harness::node::{self, ANY_PORT, Setup};
 use likewise_harness::process::Process;
 use likewise_harness::wait::wait_until;
@@ -19,14 +18,11 @@ pub(crate) struct Node {
     protocol: Protocol,
 }
 
-/// The lines about the backup are few, and show when a node reads its backup back.
-const LOG: &str = "warn,likewise_keeper=info";
-
 impl Node {
     /// Starts a node for clients of HTTP, and waits until it serves requests.
     pub(crate) fn start(mut setup: Setup, durability: Durability) -> Self {
         setup.start_timeout = START_TIMEOUT;
-        let setup = setup.with(&["--log", LOG, "--redis", ANY_PORT]).with(match durability {
+        let setup = setup.with(&["--log", "warn", "--redis", ANY_PORT]).with(match durability {
             Durability::Always => ["--durability", "always"].as_slice(),
             Durability::Never => &["--durability", "never"],
             Durability::InMemory => &["--in-memory"],
@@ -40,7 +36,7 @@ impl Node {
     }
 
     pub(crate) fn http(&self) -> Endpoint {
-        http_endpoint(&self.child)
+        Endpoint { address: address(&self.child.url), protocol: Protocol::Http }
     }
 
     pub(crate) fn redis_port(&self) -> Endpoint {
@@ -86,17 +82,6 @@ impl Service for Node {
     fn process(&self) -> &Process {
         self.child.process()
     }
-}
-
-/// The HTTP port of a node of the harness.
-pub(crate) fn http_endpoint(node: &node::Node) -> Endpoint {
-    Endpoint { address: address(&node.url), protocol: Protocol::Http }
-}
-
-/// The bytes that a node has sent on all its links.
-pub(crate) fn sent_bytes(node: &node::Node) -> f64 {
-    let bytes = metric(&node.url, "likewise_link_bytes_total{direction=\"sent\"}");
-    bytes.expect("the node counts the bytes of its links")
 }
 
 /// Parses the address in a URL.

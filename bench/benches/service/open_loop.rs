@@ -1,7 +1,6 @@
 //! Requests that arrive at a fixed rate, whatever the servers do. A latency counts from the planned arrival.
 //!
-//! Unlike [`crate::steady`], this load takes any request in any protocol, and counts failures instead of ending at one. Its
-//! latencies also include the time by which a client wakes up too late.
+//! This load counts failures instead of ending at one. Its latencies also include the time by which a client wakes up too late.
 
 use std::io::{self, Read, Write};
 use std::net::TcpStream;

@@ -95,17 +95,8 @@ impl Process {
 
     /// The resident memory in bytes.
     pub fn resident_bytes(&self) -> u64 {
-        self.status_bytes("VmRSS:")
-    }
-
-    /// The most resident memory that the process has had, without the pages of its code.
-    pub fn peak_anonymous_bytes(&self) -> u64 {
-        self.status_bytes("VmHWM:") - self.status_bytes("RssFile:")
-    }
-
-    fn status_bytes(&self, name: &str) -> u64 {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.id())).unwrap();
-        let line = status.lines().find_map(|line| line.strip_prefix(name)).unwrap();
+        let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
         let kilobytes: u64 = line.trim().trim_end_matches(" kB").parse().unwrap();
         kilobytes << 10
     }

@@ -1,4 +1,4 @@
-//! Bytes of memory per like. The shapes vary posts, users and likes separately, so they yield the cost of each.
+//! Bytes of memory per like. The shapes vary the ids, the posts and the users separately, so they yield the cost of each.
 
 use super::Comparison;
 use crate::figures::{grouped, print_head, print_row};
@@ -26,17 +26,14 @@ struct Shape {
 }
 
 impl Shape {
-    fn all(size: u32) -> [Self; 7] {
+    fn all(size: u32) -> [Self; 4] {
         let shape = |ids, likes, per_post, users| Self { ids, likes, per_post, users };
         let tenth = size / 10;
         [
-            shape(Ids::Short, size, PerPost::Exactly(size), size),
             shape(Ids::Short, size, PerPost::Exactly(100), 3 * tenth),
-            shape(Ids::Short, 3 * size, PerPost::Exactly(3), 3 * tenth),
             shape(Ids::At, size, PerPost::Exactly(100), size),
             shape(Ids::At, size, PerPost::Exactly(100), tenth),
             shape(Ids::At, size, PerPost::OneToThree, tenth),
-            shape(Ids::Url, size, PerPost::OneToThree, tenth),
         ]
     }
 

@@ -20,7 +20,7 @@ const ACTIVE_DRAWS: u32 = 200;
 const LIKES_PER_POPULAR_POST: u32 = 1_000;
 
 /// The number of clients. Each waits for a response before it sends the next request.
-pub(super) const CONNECTIONS: usize = 64;
+const CONNECTIONS: usize = 64;
 
 /// Commands in a pipeline.
 const PIPELINE: usize = 16;
@@ -101,11 +101,11 @@ pub(super) const SETS: [Workload; 2] = [
 pub(super) const DURABLE_SETS: [Workload; 1] =
     [Workload::new("`SADD`, durable", |data, random| Request::SetAdd(data.members(random, 1)))];
 
-pub(super) fn feed(data: Data, random: &mut Random) -> Request {
+fn feed(data: Data, random: &mut Random) -> Request {
     Request::Feed { posts: data.feed(random), user: random.below(data.users), all_kinds: false }
 }
 
-pub(super) fn like(data: Data, random: &mut Random) -> Request {
+fn like(data: Data, random: &mut Random) -> Request {
     Request::Like(data.like(random))
 }
 

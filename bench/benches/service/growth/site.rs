@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use likewise_harness::node::Setup;
-use likewise_harness::site::{TICK, TICK_FLAG};
+use likewise_harness::wait::{check, wait_until};
 
 use super::data::Data;
 use super::table::Figure;
@@ -18,14 +18,12 @@ use crate::ids::Ids;
 use crate::node::Node;
 use crate::open_loop::{Call, OpenLoop, Outcome};
 use crate::protocol::Request;
-use crate::recovery::cost::{Cost, Stopwatch};
 use crate::recovery::nodes;
-use crate::recovery::own_backup::{text, wait_for_restore_point};
-use crate::service::{Durability, Service};
+use crate::service::{START_TIMEOUT, Service};
 use crate::{Scale, restore};
 
-/// A little less than the six ticks from the start of a node's backup until its reading back.
-const READ_BACK_DELAY: Duration = TICK.saturating_mul(6).saturating_sub(Duration::from_millis(250));
+/// The time between two questions whether a backup is complete. The answers are work for the node too.
+const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The name of the node that has the likes.
 const NAME: &str = "filled";
@@ -38,8 +36,6 @@ pub(super) struct Site {
     folder: PathBuf,
     target: PathBuf,
     data: Data,
-    /// See [`Stopwatch::stop`].
-    quiet_time: Duration,
     /// How long clicks are measured without a full backup.
     time_alone: Duration,
     /// The memory of the node before its first like.
@@ -56,7 +52,6 @@ impl Site {
             folder: folder.to_owned(),
             target: folder.join("target"),
             data,
-            quiet_time: scale.recovery.quiet_time,
             time_alone: 5 * scale.time,
             empty_bytes: 0.0,
             likes: 0.0,
@@ -65,51 +60,34 @@ impl Site {
         }
     }
 
-    /// Fills the node. It has no target yet, and does not wait for the disk. So it can't be a voter, and has one copy.
+    /// Fills the node. It has no target yet.
     pub(super) fn fill(&mut self) -> Vec<Figure> {
-        let mut node = Node::start(Setup::new(NAME, &self.folder).one_copy(), Durability::Never);
-        nodes::wait_until_ready(&node);
+        let mut node = nodes::start(Setup::new(NAME, &self.folder).sole_voter());
         self.empty_bytes = node.memory_bytes();
-        let (data, began) = (self.data, Instant::now());
+        let data = self.data;
         restore::write_all(node.http(), 0..data.likes, move |number| data.like(number));
         self.likes = node.metric("likewise_likes", "");
-        let figures = vec![
-            Count.of("likes", self.likes),
-            Count.of("posts", node.metric("likewise_posts", "")),
-            Count.of("users", node.metric("likewise_users", "")),
-            Count.of("memory of the empty node, in MB", self.empty_bytes / 1e6),
-            Seconds.of("filling, in one run: time", began.elapsed().as_secs_f64()),
-            Bytes.of("filling: memory afterwards", self.memory(&node)),
-            Bytes.of("filling: peak memory", peak_memory(&node)),
-        ];
+        let figures = vec![Bytes.of("memory for each like, after the filling", self.memory(&node))];
         node.stop();
         figures
     }
 
-    /// A full backup without clicks. Its cost does not include the start of the node.
+    /// A full backup without clicks. Its time does not include the start of the node.
     pub(super) fn back_up(&mut self) -> Vec<Figure> {
         let mut node = self.start_with_new_target();
-        let stopwatch = Stopwatch::start();
-        wait_for_restore_point(&node);
-        let cost = stopwatch.stop(self.quiet_time);
-        let figures = vec![
-            Seconds.of("full backup: time", cost.wall),
-            Seconds.of("full backup: CPU time", cost.cpu),
-            Bytes.of("full backup: size", node.metric("likewise_backup_written_bytes_total", "")),
-            Bytes.of("full backup: peak memory", peak_memory(&node)),
-        ];
+        let ((), seconds) = timed(|| wait_for_full_backup(&node));
+        let bytes = node.metric("likewise_backup_written_bytes_total", "");
         node.stop();
-        figures
+        vec![Bytes.of("full backup, for each like", bytes), Seconds.of("full backup", seconds)]
     }
 
     /// A start after a clean stop.
     pub(super) fn restart(&mut self) -> Vec<Figure> {
-        let (mut node, cost) = self.measure(|| self.start(NAME));
+        let (mut node, seconds) = timed(|| self.start(NAME));
         let figures = vec![
-            Seconds.of("start: time", cost.wall),
-            Seconds.of("start: CPU time", cost.cpu),
-            Bytes.of("start: memory afterwards", self.memory(&node)),
-            Bytes.of("size of a snapshot", node.metric("likewise_snapshot_size_bytes", "")),
+            Bytes.of("snapshot, for each like", node.metric("likewise_snapshot_size_bytes", "")),
+            Bytes.of("memory for each like, after a start", self.memory(&node)),
+            Seconds.of("start", seconds),
         ];
         node.stop();
         figures
@@ -117,54 +95,17 @@ impl Site {
 
     /// The start of a node with an empty data folder, which restores the target.
     pub(super) fn restore(&mut self) -> Vec<Figure> {
-        let (node, cost) = self.measure(|| self.start("restored"));
+        let (node, seconds) = timed(|| self.start("restored"));
         assert_eq!(node.metric("likewise_likes", ""), self.likes, "the restore has lost likes");
-        let figures = vec![
-            Seconds.of("restore from an empty disk: time", cost.wall),
-            Seconds.of("restore: CPU time", cost.cpu),
-            Bytes.of("restore: peak memory", peak_memory(&node)),
-        ];
         // After a clean stop, the next node takes the target over at once.
         nodes::remove(node);
-        figures
-    }
-
-    /// The node reads its backup back after a start: once without clicks, and then with them.
-    pub(super) fn read_back(&mut self) -> Vec<Figure> {
-        let wait = |node: &Node| _ = node.child.expect_log("back, and found no damage");
-        let mut node = self.start_with_long_ticks();
-        std::thread::sleep(READ_BACK_DELAY);
-        let stopwatch = Stopwatch::start();
-        wait(&node);
-        let cost = stopwatch.stop(Duration::ZERO);
-        node.stop();
-
-        let mut node = self.start_with_long_ticks();
-        // The first clicks after a start are slow for other reasons, and so they do not count.
-        self.click_during(&node, || std::thread::sleep(READ_BACK_DELAY));
-        let during = self.click_during(&node, || wait(&node));
-        let alone = self.click_during(&node, || std::thread::sleep(self.time_alone));
-        self.likes = node.metric("likewise_likes", "");
-        node.stop();
-        vec![
-            Seconds.of("reading back: CPU time", cost.cpu),
-            Latency.of("p99 of 1,000 clicks a second, during the reading back", p99(&during)),
-            Latency.of("p99 of the clicks after the reading back", p99(&alone)),
-        ]
-    }
-
-    /// The node begins to read its backup back a little more than [`READ_BACK_DELAY`] after this call.
-    fn start_with_long_ticks(&self) -> Node {
-        let tick = format!("{}ms", TICK.as_millis());
-        let node = nodes::start(self.setup(NAME).with(&[TICK_FLAG, &tick]));
-        node.child.expect_log("continuing");
-        node
+        vec![Seconds.of("restore onto an empty disk", seconds)]
     }
 
     /// Clicks during a full backup, which begins when the node is ready, and then clicks alone.
     pub(super) fn click(&mut self) -> Vec<Figure> {
         let mut node = self.start_with_new_target();
-        let during = self.click_during(&node, || wait_for_restore_point(&node));
+        let during = self.click_during(&node, || wait_for_full_backup(&node));
         let alone = self.click_during(&node, || std::thread::sleep(self.time_alone));
         node.stop();
         vec![
@@ -174,34 +115,25 @@ impl Site {
         ]
     }
 
-    /// An empty node without a target joins. The CPU time is that of both nodes, and includes the new node's snapshot.
+    /// An empty node without a target joins.
     pub(super) fn join(&mut self) -> Vec<Figure> {
         let mut node = self.start(NAME);
         node.wait_until_idle();
         self.joins += 1;
-        let (peer, cost) = self.measure(|| {
+        let (peer, seconds) = timed(|| {
             let peer = nodes::join(&format!("peer-{}", self.joins), &self.folder, &node);
             nodes::wait_until_equal(&[&node, &peer]);
             peer
         });
-        let figures = vec![
-            Seconds.of("join: time", cost.wall),
-            Seconds.of("join: CPU time of both nodes", cost.cpu),
-            Bytes.of("join: peak memory of the old node", peak_memory(&node)),
-            Bytes.of("join: peak memory of the new node", peak_memory(&peer)),
-        ];
         nodes::remove(peer);
         node.stop();
-        figures
+        vec![Seconds.of("an empty node joins", seconds)]
     }
 
     /// Starts a node with the target, and waits until the node is ready.
     fn start(&self, name: &str) -> Node {
-        nodes::start(self.setup(name))
-    }
-
-    fn setup(&self, name: &str) -> Setup {
-        Setup::new(name, &self.folder).one_copy().with_first_backup(text(&self.target))
+        let target = self.target.to_str().expect("the folder has a plain name");
+        nodes::start(Setup::new(name, &self.folder).sole_voter().with_first_backup(target))
     }
 
     fn start_with_new_target(&self) -> Node {
@@ -213,12 +145,6 @@ impl Site {
         let folder = fs::File::open(&self.folder).expect("the folder exists");
         rustix::fs::syncfs(folder).expect("the disk works");
         self.start(NAME)
-    }
-
-    fn measure(&self, start: impl FnOnce() -> Node) -> (Node, Cost) {
-        let stopwatch = Stopwatch::start();
-        let node = start();
-        (node, stopwatch.stop(self.quiet_time))
     }
 
     fn click_during(&self, node: &Node, work: impl FnOnce() + Send) -> Outcome {
@@ -240,7 +166,15 @@ fn p99(outcome: &Outcome) -> f64 {
     quantile(&outcome.clicks, 0.99).as_secs_f64()
 }
 
-/// The most resident memory since the start of a node, without the pages of its code.
-fn peak_memory(node: &Node) -> f64 {
-    node.process().peak_anonymous_bytes() as f64
+fn wait_for_full_backup(node: &Node) {
+    wait_until("the full backup is complete", START_TIMEOUT, || {
+        std::thread::sleep(CHECK_INTERVAL);
+        check(node.metric("likewise_backup_last_full_timestamp_seconds", "") > 0.0, String::new)
+    });
+}
+
+/// The result of `work`, and its seconds.
+fn timed<T>(work: impl FnOnce() -> T) -> (T, f64) {
+    let began = Instant::now();
+    (work(), began.elapsed().as_secs_f64())
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::figures::{grouped, median_by, megabytes, milliseconds, print_head, print_row};
+use crate::figures::{grouped, median_by, milliseconds, print_head, print_row};
 
 #[derive(Clone, Copy)]
 pub(super) enum Unit {
@@ -10,6 +10,7 @@ pub(super) enum Unit {
     Count,
     /// The seconds of work that may grow with the likes.
     Seconds,
+    /// A size, which the table shows for each like.
     Bytes,
     /// The seconds of a request, which should not grow with the likes.
     Latency,
@@ -31,7 +32,7 @@ impl Unit {
         match self {
             Self::Count => grouped(value),
             Self::Seconds => format!("{value:.2} s"),
-            Self::Bytes => format!("{}, {:.1} bytes a like", megabytes(value), value / likes),
+            Self::Bytes => format!("{:.1} bytes", value / likes),
             Self::Latency => milliseconds(Duration::from_secs_f64(value)),
         }
     }
@@ -44,23 +45,22 @@ pub(super) struct Table {
 
 impl Table {
     /// Prints the head of a table whose columns have these numbers of likes.
-    pub(super) fn begin(sizes: [u32; 2], small_runs: usize, ids: &str) -> Self {
+    pub(super) fn begin(sizes: [u32; 2], runs: usize, ids: &str) -> Self {
         let [small, large] = sizes.map(|likes| format!("{} likes", grouped(likes)));
         print_head(
-            &format!(
-                "Growth: median of {small_runs} runs with {small}, and one run with {large}; {ids}"
-            ),
-            &["", &small, &large, "ratio for each like, or of the p99"],
+            &format!("Growth: median of {runs} runs; {ids}"),
+            &["", &small, &large, "ratio"],
         );
         let [small_likes, large_likes] = sizes.map(f64::from);
         Self { small_likes, large_likes }
     }
 
-    /// Prints the rows of a step. Each run must have the same figures in the same order.
-    pub(super) fn print_rows(&self, small_runs: &[Vec<Figure>], of_large: &[Figure]) {
-        for (row, &Figure { name, unit, value: large }) in of_large.iter().enumerate() {
-            let values = small_runs.iter().map(|figures| figures[row].value);
-            let small = median_by(values.collect(), |&value| value);
+    /// Prints the rows of a step from its runs at both sizes. Each run must have the same figures in the same order.
+    pub(super) fn print_rows(&self, runs: [Vec<Vec<Figure>>; 2]) {
+        for (row, &Figure { name, unit, .. }) in runs[0][0].iter().enumerate() {
+            let [small, large] = runs.each_ref().map(|runs| {
+                median_by(runs.iter().map(|figures| figures[row].value).collect(), |&value| value)
+            });
             let ratio = match unit {
                 Unit::Count => None,
                 Unit::Seconds | Unit::Bytes => {

@@ -9,7 +9,7 @@ use crate::protocol::{Endpoint, Protocol, Request};
 use crate::{http, resp};
 
 pub(super) const IDS: Ids = Ids::Short;
-pub(super) const HUGE_POST: u32 = 0;
+const HUGE_POST: u32 = 0;
 
 /// This user sends no requests in the mix.
 pub(super) const BIG_USER: u32 = u32::MAX;

@@ -1,7 +1,4 @@
 //! The jobs that run beside the mix.
-//!
-//! A node keeps the rankings and lists that it has sorted. So the dashboard opens at another node than the first ranking
-//! and the first lists use.
 
 use std::io::{self, Read};
 use std::path::Path;
@@ -10,8 +7,6 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use humantime::format_rfc3339_seconds;
 use likewise_harness::client::{self, agent};
-use likewise_harness::log::Log;
-use likewise_harness::process::Process;
 use likewise_harness::wait::{check, wait_until};
 
 use super::data::{BIG_USER, BODY_LINES, IDS, huge_post_path};
@@ -25,40 +20,17 @@ use crate::protocol::{Protocol, Request};
 use crate::service::START_TIMEOUT;
 use crate::{cluster, http};
 
-pub(super) const IMPORT: &str = "import";
-
-/// Only the tested binary runs this job, because a baseline may lack the setting.
-pub(super) const OWN_BACKUP: &str = "own-backup";
-
-/// For how many phases a continuous backup goes on after its full backup. Usually that is the time of two pieces.
-const PHASES_OF_PIECES: u32 = 7;
-
 /// The jobs in the order of a round. Those that destroy data come late.
-pub(super) static JOBS: [Job; 15] = [
-    job("history", "history of the site and the huge post", history),
-    job("top", "first top of a day and a week", top),
-    job("lists", "first lists of the huge post and the big user", lists),
-    job("dashboard", "the dashboard opens", dashboard),
-    job("feed", "change feed", feed),
-    job("backup", "backup", |site| site.binary.back_up(&site.nodes[0], &site.folder)),
-    job("export", "export", |site| download(&site.nodes[0], "/v1/export")),
-    Job { prepare: leave_behind, ..job("repair", "a node returns and is repaired", repair) },
-    job("join", "a fourth node joins", |site| site.join("d")),
-    job("erasure", "erasure of the big user", |site| erase(&site.nodes[0], BIG_USER)),
-    job("import", IMPORT, import),
-    job("deletion", "deletion of the huge post", deletion),
-    Job {
-        prepare: |site| site.reset(&["--erase-within", "1s"]),
-        ..job("snapshot", "snapshot", snapshot)
-    },
-    Job {
-        prepare: |site| site.reset(&[]),
-        ..job("follower", "the separate follower: a full backup, and then pieces", follower)
-    },
-    Job {
-        prepare: start_without_target,
-        ..job(OWN_BACKUP, "`--backup`: a full backup, and then pieces", own_backup)
-    },
+pub(super) static JOBS: [Job; 9] = [
+    job("the dashboard opens", dashboard),
+    job("export", |site| download(&site.nodes[0], "/v1/export")),
+    Job { prepare: leave_behind, ..job("a node returns and is repaired", repair) },
+    job("a fourth node joins", |site| site.join("d")),
+    job("erasure of the big user", |site| erase(&site.nodes[0], BIG_USER)),
+    job("import", import),
+    job("deletion of the huge post", deletion),
+    Job { prepare: |site| site.reset(&["--erase-within", "1s"]), ..job("snapshot", snapshot) },
+    Job { prepare: start_without_target, ..job("full backup", backup) },
 ];
 
 /// The parameters of the dashboard's charts.
@@ -67,23 +39,8 @@ const MONTH: &str = "since=29d&step=1d&tz=UTC";
 /// The time between two questions whether a job has ended. The answers are work for the nodes too.
 pub(super) const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
-const fn job(name: &'static str, title: &'static str, run: fn(&mut Site)) -> Job {
-    Job { name, title, prepare: |_| {}, run }
-}
-
-fn history(site: &mut Site) {
-    download(&site.nodes[0], &format!("/v1/history?{MONTH}&kind=*"));
-    download(&site.nodes[0], &format!("{}/history?{MONTH}&kind=*", huge_post_path()));
-}
-
-fn top(site: &mut Site) {
-    download(&site.nodes[1], "/v1/top?since=24h");
-    download(&site.nodes[1], "/v1/top?since=7d");
-}
-
-fn lists(site: &mut Site) {
-    download(&site.nodes[1], &format!("{}/likes?order=newest&limit=50", huge_post_path()));
-    download(&site.nodes[1], &format!("/v1/users/{}/likes", IDS.user(BIG_USER)));
+const fn job(title: &'static str, run: fn(&mut Site)) -> Job {
+    Job { title, prepare: |_| {}, run }
 }
 
 /// The requests of the dashboard's first page.
@@ -110,14 +67,6 @@ fn dashboard(site: &mut Site) {
     });
 }
 
-fn feed(site: &mut Site) {
-    let mut command = site.binary.command(&site.nodes[0], &["changes", "--follow", "--from-now"]);
-    let log = Log::default();
-    let mut follower = Process::start(&mut command, &log).expect("the binary exists");
-    sleep(site.phase);
-    assert!(follower.exit_status().is_none(), "the follower has ended: {:?}", log.from(0));
-}
-
 /// Lets the third node miss changes of the huge post. The other nodes restart, and so lose their backlogs for that node.
 fn leave_behind(site: &mut Site) {
     site.nodes[2].stop();
@@ -138,15 +87,6 @@ fn repair(site: &mut Site) {
         let like = client::get(&format!("{}{path}", node.child.url))?;
         check(like["version"].as_u64() > Some(1), || like.to_string())
     });
-    let sum = |name| site.nodes.iter().map(|node| node.metric(name, "")).sum::<f64>();
-    let whole_slots = sum("likewise_repair_whole_slots_total");
-    let sketched = sum("likewise_repair_entries_total");
-    if whole_slots > 0.0 || sketched < MISSED_UNLIKES.into() {
-        let name = site.binary.name;
-        println!(
-            "Repair of {name} sent {whole_slots} whole slots, and found {sketched} entries by sketches."
-        );
-    }
 }
 
 /// Sends one body at a time, without a pause.
@@ -184,24 +124,12 @@ fn new_target(site: &Site) -> String {
     target.to_str().expect("the folder has a plain name").to_owned()
 }
 
-fn follower(site: &mut Site) {
-    let mut command =
-        site.binary.command(&site.nodes[0], &["backup", "--follow", &new_target(site)]);
-    let log = Log::default();
-    let _follower = Process::start(&mut command, &log).expect("the binary exists");
-    wait_until("the full backup is complete", START_TIMEOUT, || {
-        sleep(CHECK_INTERVAL);
-        check(log.from(0).iter().any(|line| line.ends_with("is complete")), String::new)
-    });
-    sleep(PHASES_OF_PIECES * site.phase);
-}
-
 /// The node serves without its target, and begins its backup as soon as the folder appears.
 fn start_without_target(site: &mut Site) {
     site.reset(&["--backup", &new_target(site)]);
 }
 
-fn own_backup(site: &mut Site) {
+fn backup(site: &mut Site) {
     let target = new_target(site);
     std::fs::create_dir(&target).expect("the folder can be created");
     let paths =
@@ -211,7 +139,6 @@ fn own_backup(site: &mut Site) {
         let mut pieces = paths(target.as_ref()).flat_map(|series| paths(&series));
         check(pieces.any(|piece| piece.extension() == Some("point".as_ref())), String::new)
     });
-    sleep(PHASES_OF_PIECES * site.phase);
 }
 
 fn erase(node: &Node, user: u32) {

@@ -7,8 +7,7 @@ use likewise_harness::node::Setup;
 use likewise_harness::site::set_flag;
 
 use super::data::Data;
-use super::holds::Holds;
-use super::nodes::{self, Binary, in_parallel, settle};
+use super::nodes::{in_parallel, settle};
 use super::table::{Phase, Table};
 use crate::node::Node;
 use crate::service::Durability;
@@ -20,8 +19,6 @@ const VOTERS: &str = "a,b,c";
 
 /// Work that runs beside the mix.
 pub(super) struct Job {
-    /// The name in `LIKEWISE_BENCH_ONLY`.
-    pub(super) name: &'static str,
     pub(super) title: &'static str,
     /// Runs before the measurement. The mix goes to the nodes that are running afterwards.
     pub(super) prepare: fn(&mut Site),
@@ -29,7 +26,6 @@ pub(super) struct Job {
 }
 
 pub(super) struct Site {
-    pub(super) binary: Binary,
     pub(super) folder: PathBuf,
     pub(super) data: Data,
     /// How long the mix runs alone, and at least beside a job.
@@ -37,28 +33,20 @@ pub(super) struct Site {
     pub(super) nodes: Vec<Node>,
     /// For each node, its setup with the saved copy of its data folder.
     saved: Vec<Setup>,
-    holds: Holds,
 }
 
 impl Site {
     /// Fills the nodes, stops them, and saves their data folders.
-    pub(super) fn create(folder: &Path, binary: &Binary, data: Data, phase: Duration) -> Self {
-        let folder = folder.join(binary.name);
-        std::fs::create_dir_all(&folder).expect("the folder can be created");
-        let holds = Holds::compile(&folder);
+    pub(super) fn create(folder: &Path, data: Data, phase: Duration) -> Self {
+        let folder = folder.to_owned();
         // Filling one node and letting the others join is much faster than filling three nodes.
-        let mut first = nodes::start(holds.watch(binary.setup("a", &folder).sole_voter()));
+        let mut first = Node::start(Setup::new("a", &folder).sole_voter(), Durability::Always);
+        first.child.wait_until_ready();
         restore::write_all(first.http(), 0..data.likes(), move |number| data.like(number));
-        assert!(
-            !holds.take_lines().is_empty(),
-            "no hold was logged; use a binary that is linked dynamically"
-        );
         first.stop();
         set_flag(&mut first.child, "--voters", Some(VOTERS));
         first.child.restart();
-        let binary = binary.clone();
-        let mut site =
-            Self { binary, folder, data, phase, nodes: vec![first], saved: Vec::new(), holds };
+        let mut site = Self { folder, data, phase, nodes: vec![first], saved: Vec::new() };
         // No voter is ready before all three have met.
         site.add("b");
         site.add("c");
@@ -80,8 +68,8 @@ impl Site {
     }
 
     fn add(&mut self, name: &str) {
-        let setup = self.binary.setup(name, &self.folder).join(&self.nodes[0].child.address);
-        self.nodes.push(Node::start(self.holds.watch(setup.voters(VOTERS)), Durability::Always));
+        let setup = Setup::new(name, &self.folder).join(&self.nodes[0].child.address);
+        self.nodes.push(Node::start(setup.voters(VOTERS), Durability::Always));
     }
 
     /// Starts all nodes on new copies of the saved folders. The first node also gets `flags`.
@@ -107,22 +95,16 @@ impl Site {
     }
 
     /// Measures each job once, right after the mix alone.
-    pub(super) fn measure_round(&mut self, jobs: &[&Job], table: &mut Table) {
+    pub(super) fn measure_round(&mut self, jobs: &[Job], table: &mut Table) {
         self.reset(&[]);
-        let server = self.binary.name;
         for job in jobs {
             (job.prepare)(self);
             let running = self.nodes.iter().filter(|node| node.child.is_running());
             let endpoints = Vec::from_iter(running.map(Node::http));
-            // The holds of the preparation don't count.
-            self.holds.take_lines();
-            let mut alone = Phase::measure(self.data, &endpoints, self.phase, || {});
-            alone.longest_hold = Some(self.holds.take_longest(&format!("{server} alone")));
-            let mut beside = Phase::measure(self.data, &endpoints, self.phase, || (job.run)(self));
-            // The holds of the background work that a job leaves do count.
+            let alone = Phase::measure(self.data, &endpoints, self.phase, || {});
+            let beside = Phase::measure(self.data, &endpoints, self.phase, || (job.run)(self));
             settle(&mut self.nodes);
-            beside.longest_hold = Some(self.holds.take_longest(&format!("{server} {}", job.name)));
-            table.add(job.title, server, alone, beside);
+            table.add(job.title, alone, beside);
             for mut joined in self.nodes.drain(NODES..) {
                 joined.stop();
                 joined.child.wipe();

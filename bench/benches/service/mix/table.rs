@@ -13,8 +13,6 @@ use crate::protocol::Endpoint;
 pub(super) struct Phase {
     outcome: Outcome,
     job_time: Duration,
-    /// Only Likewise has this figure.
-    pub(super) longest_hold: Option<Duration>,
 }
 
 impl Phase {
@@ -32,14 +30,13 @@ impl Phase {
             job_time = start.elapsed();
             wait_until_elapsed(start, time_min);
         });
-        Self { outcome, job_time, longest_hold: None }
+        Self { outcome, job_time }
     }
 }
 
-/// The phases of one job at one server, from all rounds.
+/// The phases of one job, from all rounds.
 struct Row {
-    job: &'static str,
-    server: String,
+    job: String,
     alone: Vec<Phase>,
     beside: Vec<Phase>,
 }
@@ -50,70 +47,40 @@ pub(super) struct Table {
 }
 
 impl Table {
-    /// Adds the result of a round. The rows of one job stay together.
-    pub(super) fn add(&mut self, job: &'static str, server: &str, alone: Phase, beside: Phase) {
-        if let Some(row) = self.rows.iter_mut().find(|row| row.job == job && row.server == server) {
+    /// Adds the result of a round.
+    pub(super) fn add(&mut self, job: &str, alone: Phase, beside: Phase) {
+        if let Some(row) = self.rows.iter_mut().find(|row| row.job == job) {
             row.alone.push(alone);
             row.beside.push(beside);
-            return;
+        } else {
+            self.rows.push(Row { job: job.to_owned(), alone: vec![alone], beside: vec![beside] });
         }
-        let last_of_job = self.rows.iter().rposition(|row| row.job == job);
-        let row = Row { job, server: server.to_owned(), alone: vec![alone], beside: vec![beside] };
-        self.rows.insert(last_of_job.map_or(self.rows.len(), |last| last + 1), row);
     }
 
     /// Prints medians of the rounds. Failures are the sums of all phases of a row.
     pub(super) fn print(&self, data: Data) {
-        if self.rows.is_empty() {
-            return;
-        }
         let [rate, likes, of_post, of_user] =
             [RATE, data.likes(), data.huge_post_likes(), data.big_user_likes()].map(grouped);
         print_head(
             &format!(
                 "Clicks among {rate} requests a second: {likes} likes, {of_post} of one post, {of_user} by one user"
             ),
-            &[
-                "job",
-                "server",
-                "takes",
-                "p99 of clicks",
-                "p99 alone",
-                "slowest click",
-                "failed clicks",
-                "failed reads",
-                "longest hold",
-                "hold alone",
-            ],
+            &["job", "takes", "p99 of clicks", "p99 alone", "failed requests"],
         );
-        for Row { job, server, alone, beside } in &self.rows {
+        for Row { job, alone, beside } in &self.rows {
             let outcomes = || alone.iter().chain(beside).map(|phase| &phase.outcome);
             let cells = [
-                server.clone(),
                 milliseconds(median(beside.iter().map(|phase| phase.job_time).collect())),
-                latency(beside, 0.99),
-                latency(alone, 0.99),
-                latency(beside, 1.0),
-                grouped(outcomes().map(|outcome| outcome.failed_clicks).sum::<u32>()),
-                grouped(outcomes().map(|outcome| outcome.failed_reads).sum::<u32>()),
-                longest_hold(beside),
-                longest_hold(alone),
+                p99(beside),
+                p99(alone),
+                grouped(outcomes().map(|it| it.failed_clicks + it.failed_reads).sum::<u32>()),
             ];
             print_row(job, &cells);
         }
     }
 }
 
-fn latency(phases: &[Phase], share: f64) -> String {
-    let times = phases.iter().map(|phase| quantile(&phase.outcome.clicks, share));
+fn p99(phases: &[Phase]) -> String {
+    let times = phases.iter().map(|phase| quantile(&phase.outcome.clicks, 0.99));
     milliseconds(median(times.collect()))
-}
-
-fn longest_hold(phases: &[Phase]) -> String {
-    let holds: Option<Vec<Duration>> = phases.iter().map(|phase| phase.longest_hold).collect();
-    match holds.map(median) {
-        None => String::new(),
-        Some(Duration::ZERO) => "< 1 ms".to_owned(),
-        Some(hold) => milliseconds(hold),
-    }
 }

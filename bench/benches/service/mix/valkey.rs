@@ -6,10 +6,9 @@ use std::time::Duration;
 
 use likewise_harness::wait::{check, wait_until};
 
-use super::data::{Data, HUGE_POST, IDS};
-use super::jobs::{CHECK_INTERVAL, IMPORT};
+use super::data::{Data, IDS};
+use super::jobs::CHECK_INTERVAL;
 use super::table::{Phase, Table};
-use crate::likes::{DAY, END};
 use crate::load::{Pool, write_all};
 use crate::protocol::{Protocol, Request};
 use crate::service::{Durability, START_TIMEOUT, Service};
@@ -20,8 +19,7 @@ const PIPELINE_LIKES: usize = 2_000;
 
 type Job = fn(&Valkey, Data);
 
-const JOBS: [(&str, Job); 3] =
-    [("history and list of the huge post", read_huge_post), (IMPORT, import), ("`BGSAVE`", save)];
+const JOBS: [(&str, Job); 2] = [("import", import), ("`BGSAVE`", save)];
 
 pub(super) fn filled(program: &str, folder: &Path, data: Data) -> Valkey {
     let server = Valkey::start_with(program, folder, Durability::Never, &NO_REWRITES);
@@ -43,17 +41,8 @@ pub(super) fn measure_round(
     for (title, job) in JOBS {
         let alone = Phase::measure(data, &endpoints, phase, || {});
         let beside = Phase::measure(data, &endpoints, phase, || job(server, data));
-        table.add(title, name, alone, beside);
+        table.add(&format!("{name}: {title}"), alone, beside);
     }
-}
-
-fn read_huge_post(server: &Valkey, _: Data) {
-    let post = IDS.post(HUGE_POST);
-    for day in 0..30 {
-        let end = *END - day * DAY;
-        command(server, &format!("ZCOUNT {post} {} {end}", end - DAY));
-    }
-    command(server, &format!("ZREVRANGE {post} 0 49 WITHSCORES"));
 }
 
 fn import(server: &Valkey, data: Data) {

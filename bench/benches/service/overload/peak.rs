@@ -2,6 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
@@ -9,10 +10,13 @@ use std::time::Duration;
 use tokio::task::{JoinSet, spawn_local};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
-use super::clients::{Clients, Kind, POOL, Request};
-use super::connection::Target;
+use super::clients::{Clients, Kind, Request};
+use super::connection::{Connection, is_ready};
 use super::scene::Scene;
 use super::{LOADS, Scale};
+
+/// The clients of each server that measure the capacity.
+const CAPACITY_CLIENTS: usize = 128;
 
 /// How long a client waits for its answer.
 const DEADLINE: Duration = Duration::from_secs(3);
@@ -53,7 +57,6 @@ struct Load {
     began: Instant,
     requests: Cell<u64>,
     open: Cell<usize>,
-    open_max: usize,
     seconds: RefCell<BTreeMap<u32, Second>>,
     acknowledged: RefCell<Vec<u64>>,
 }
@@ -70,13 +73,13 @@ struct Second {
 pub(super) async fn measure(mut scene: Scene, kind: Kind, scale: Scale) -> Outcome {
     let alarms_before = scene.alarms();
     let load = Rc::new(Load::new(&scene, kind));
-    let capacity = load.capacity(kind, scale).await;
+    let capacity = load.capacity(scale).await;
     let (mut peaks, mut probes) = (Vec::new(), Vec::new());
     load.until_well(capacity).await;
     for times in LOADS {
         let mut probing = JoinSet::new();
-        for target in &scene.probed {
-            probing.spawn_local(probe(target.clone(), scale.peak_seconds));
+        for &address in &scene.probed {
+            probing.spawn_local(probe(address, scale.peak_seconds));
         }
         let peak = load.offer(capacity * times, scale.peak_seconds).await;
         let recovery_seconds = load.until_well(capacity).await;
@@ -91,7 +94,7 @@ pub(super) async fn measure(mut scene: Scene, kind: Kind, scale: Scale) -> Outco
     sleep(DEADLINE).await;
     let mut lost = 0;
     let acknowledged = load.acknowledged.take();
-    for node in &scene.of_nodes {
+    for &node in &scene.of_nodes {
         lost = lost.max(count_missing(node, &acknowledged).await);
     }
     let probes_passed = probes.iter().filter(|&&has_passed| has_passed).count();
@@ -99,18 +102,18 @@ pub(super) async fn measure(mut scene: Scene, kind: Kind, scale: Scale) -> Outco
 }
 
 /// Probes a server once a second, each time with a new connection. Returns which probes have passed.
-async fn probe(target: Target, seconds: u32) -> Vec<bool> {
+async fn probe(address: SocketAddr, seconds: u32) -> Vec<bool> {
     let mut passed = Vec::new();
     for _ in 0..seconds {
         let next = Instant::now() + PROBE_TIME;
-        passed.push(timeout(PROBE_TIME, target.is_ready()).await == Ok(true));
+        passed.push(timeout(PROBE_TIME, is_ready(address)).await == Ok(true));
         sleep_until(next).await;
     }
     passed
 }
 
-async fn count_missing(node: &Target, users: &[u64]) -> usize {
-    let mut connection = node.connect().await.expect("the node is running");
+async fn count_missing(node: SocketAddr, users: &[u64]) -> usize {
+    let mut connection = Connection::open(node).await.expect("the node is running");
     let mut missing = 0;
     for &user in users {
         let response = connection.http("GET", &Request::Like(user).method_and_path().1).await;
@@ -122,16 +125,10 @@ async fn count_missing(node: &Target, users: &[u64]) -> usize {
 impl Load {
     fn new(scene: &Scene, kind: Kind) -> Self {
         Self {
-            clients: scene.front.iter().map(|target| Clients::new(kind, target.clone())).collect(),
+            clients: scene.front.iter().map(|&address| Clients::new(kind, address)).collect(),
             began: Instant::now(),
             requests: Cell::new(0),
             open: Cell::new(0),
-            open_max: match kind {
-                Kind::Pool | Kind::Http2 => usize::MAX,
-                // The proxy needs two connections for each request.
-                Kind::Proxy => OPEN_MAX / 2,
-                _ => OPEN_MAX,
-            },
             seconds: RefCell::default(),
             acknowledged: RefCell::default(),
         }
@@ -171,14 +168,11 @@ impl Load {
         }
     }
 
-    async fn capacity(self: &Rc<Self>, kind: Kind, scale: Scale) -> f64 {
-        // More handshakes at once would take longer than the deadline.
-        let clients = if kind == Kind::TlsOnce { POOL / 8 } else { POOL };
-        // Clients need the first seconds to open their connections, and more with TLS.
-        let measured = scale.peak_seconds * 2 / 3;
-        let end = scale.peak_seconds + if kind == Kind::Tls { measured } else { 0 };
+    async fn capacity(self: &Rc<Self>, scale: Scale) -> f64 {
+        // Clients need the first seconds to open their connections.
+        let (measured, end) = (scale.peak_seconds * 2 / 3, scale.peak_seconds);
         let mut asking = JoinSet::new();
-        for number in 0..clients * self.clients.len() {
+        for number in 0..CAPACITY_CLIENTS * self.clients.len() {
             let load = self.clone();
             asking.spawn_local(async move {
                 while load.second() < end {
@@ -196,7 +190,7 @@ impl Load {
         let end = self.start_of(first + seconds);
         while Instant::now() < end {
             let due = (began.elapsed().as_secs_f64() * rate) as usize;
-            for number in (arrived..due).take(self.open_max - self.open.get()) {
+            for number in (arrived..due).take(OPEN_MAX - self.open.get()) {
                 let load = self.clone();
                 load.open.set(load.open.get() + 1);
                 spawn_local(async move {

@@ -14,28 +14,9 @@ const QUIET_SHARE: f64 = 0.03;
 
 /// The seconds of a step. The wall time ends when the step is done for its user.
 #[derive(Clone, Copy)]
-pub(crate) struct Cost {
-    pub(crate) cpu: f64,
-    pub(crate) wall: f64,
-}
-
-/// Measures one step.
-pub(crate) struct Stopwatch {
-    cpu_before: f64,
-    began: Instant,
-}
-
-impl Stopwatch {
-    pub(crate) fn start() -> Self {
-        Self { cpu_before: children_cpu_seconds(), began: Instant::now() }
-    }
-
-    /// The wall time ends now. The CPU time ends once the servers have been quiet for `quiet_time`.
-    pub(crate) fn stop(self, quiet_time: Duration) -> Cost {
-        let wall = self.began.elapsed().as_secs_f64();
-        wait_until_quiet(quiet_time);
-        Cost { cpu: children_cpu_seconds() - self.cpu_before, wall }
-    }
+pub(super) struct Cost {
+    pub(super) cpu: f64,
+    pub(super) wall: f64,
 }
 
 /// The costs of each step in all runs.
@@ -49,17 +30,16 @@ impl Costs {
         Self { quiet_time, steps: BTreeMap::new() }
     }
 
+    /// The wall time ends with `work`. The CPU time ends once the servers are quiet.
     pub(super) fn measure<T>(&mut self, step: &'static str, work: impl FnOnce() -> T) -> T {
         wait_until_quiet(self.quiet_time / 3);
-        let stopwatch = Stopwatch::start();
+        let (cpu_before, began) = (children_cpu_seconds(), Instant::now());
         let result = work();
-        self.steps.entry(step).or_default().push(stopwatch.stop(self.quiet_time));
+        let wall = began.elapsed().as_secs_f64();
+        wait_until_quiet(self.quiet_time);
+        let cpu = children_cpu_seconds() - cpu_before;
+        self.steps.entry(step).or_default().push(Cost { cpu, wall });
         result
-    }
-
-    /// The median of the wall times of a step that was measured.
-    pub(super) fn median_wall(&self, step: &str) -> f64 {
-        median_by(self.steps[step].clone(), |cost| cost.wall).wall
     }
 
     /// The run with the median CPU time.

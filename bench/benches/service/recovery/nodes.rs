@@ -19,7 +19,7 @@ pub(super) const RETURN: &str = "return after 20,000 missed changes, without a b
 pub(super) const JOIN: &str = "an empty node joins";
 pub(super) const BACKUP: &str = "backup";
 pub(super) const RESTORE: &str = "restore";
-pub(super) const RESTORE_INTO_CLUSTER: &str = "restore into three linked nodes";
+pub(super) const RESTORE_INTO_CLUSTER: &str = "restore into three voters";
 
 /// The changes that a returning node has missed.
 const MISSED: u32 = 20_000;
@@ -56,7 +56,7 @@ fn restart(node: &mut Node) {
     wait_until_ready(node);
 }
 
-pub(crate) fn wait_until_ready(node: &Node) {
+fn wait_until_ready(node: &Node) {
     wait_until("the node is ready", START_TIMEOUT, || {
         node.child.check_ready().inspect_err(|_| sleep(CHECK_INTERVAL))
     });
@@ -114,7 +114,7 @@ fn measure_files(node: &Node, folder: &Path, costs: &mut Costs) {
     let _ = std::fs::remove_file(file);
     costs.measure(BACKUP, || run(node, &["backup", file]));
     for (step, voters) in [(RESTORE, 1), (RESTORE_INTO_CLUSTER, 3)] {
-        let mut restored = cluster::start(&folder.join("restored"), voters, &[]);
+        let mut restored = cluster::start(&folder.join("restored"), voters, |_, setup| setup);
         costs.measure(step, || {
             run(&restored[0], &["restore", file]);
             wait_until_equal(&Vec::from_iter(restored.iter().chain([node])));

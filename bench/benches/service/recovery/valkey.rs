@@ -39,25 +39,15 @@ impl Primary {
         Self { program, folder: folder.to_owned(), server }
     }
 
-    /// The server once it has saved its file.
-    pub(super) fn saved(self) -> Self {
-        self.server.ask("BGSAVE");
-        wait_for(&self.server, "persistence", "rdb_bgsave_in_progress:0");
-        self
-    }
-
-    /// Measures a start from the saved file.
-    pub(super) fn measure_start(self, step: &'static str, costs: &mut Costs) -> Self {
-        let Self { program, folder, server } = self;
-        drop(server);
-        let server = costs.measure(step, || start(program, &folder, &[]));
-        Self { program, folder, server }
-    }
-
     /// Measures each step once.
     pub(super) fn measure(self, costs: &mut Costs) -> Self {
-        let saved = costs.measure(BACKUP, || self.saved());
-        let Self { program, folder, server } = saved.measure_start(START, costs);
+        let Self { program, folder, server } = self;
+        costs.measure(BACKUP, || {
+            server.ask("BGSAVE");
+            wait_for(&server, "persistence", "rdb_bgsave_in_progress:0");
+        });
+        drop(server);
+        let server = costs.measure(START, || start(program, &folder, &[]));
         let (port, of_replica) =
             (server.endpoint().address.port().to_string(), folder.join("replica"));
         let replica = costs.measure(JOIN, || {

@@ -112,11 +112,6 @@ pub(super) const ROWS: [Row; 27] = [
     }),
 ];
 
-pub(super) const METRICS: Row =
-    row("`/metrics` after deleting 30% of the posts", of_new_post, |_| {
-        Ask::Get("/metrics".to_owned())
-    });
-
 /// The number of requests that a node gets for each row.
 pub(super) const fn requests_per_row(scale: Scale) -> u32 {
     (1 + rounds(scale)) * ROUND
@@ -202,7 +197,7 @@ impl<'a> Client<'a> {
     }
 
     fn like(&mut self, number: u32) {
-        let row = ROWS.iter().position(|row| row.name == self.row.name).unwrap_or(ROWS.len());
+        let row = ROWS.iter().position(|row| row.name == self.row.name).expect("it is a row");
         let path = (self.row.like)(number, &format!("new-{row:02}-{number:03}"));
         self.http.send(|to| call(to, "PUT", &path));
     }

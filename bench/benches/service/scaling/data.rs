@@ -44,21 +44,16 @@ impl Data {
     }
 
     /// The number of ordinary users, all of whom like the giant post.
-    pub(super) const fn users(self) -> u32 {
+    const fn users(self) -> u32 {
         self.likes / 10
     }
 
-    pub(super) const fn heavy_likes(self) -> u32 {
+    const fn heavy_likes(self) -> u32 {
         self.likes / 100
     }
 
-    pub(super) const fn tail_posts(self) -> u32 {
+    const fn tail_posts(self) -> u32 {
         self.likes / 5
-    }
-
-    /// The number of posts in a mass deletion.
-    pub(super) const fn many_posts(self) -> u32 {
-        self.likes / 100 * 6
     }
 
     pub(super) fn write(self, http: Endpoint) {
