@@ -1,4 +1,4 @@
-//! The CPU time of a process in nanoseconds, from the scheduler's statistics of its threads.
+//! The CPU time of processes in nanoseconds, from the scheduler's statistics of their threads.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -20,16 +20,20 @@ pub(crate) struct Start {
     at: Instant,
 }
 
-/// Reads the CPU time of a process. A thread that ends keeps the time of its last reading.
+/// Reads the CPU time of a process, or the sum of several. A thread that ends keeps the time of its last reading.
 pub(crate) struct CpuClock {
-    threads_folder: PathBuf,
+    threads_folders: Vec<PathBuf>,
     nanoseconds_by_thread: BTreeMap<PathBuf, u64>,
 }
 
 impl CpuClock {
     pub(crate) fn of(process: &Process) -> Self {
-        let threads_folder = format!("/proc/{}/task", process.id()).into();
-        Self { threads_folder, nanoseconds_by_thread: BTreeMap::new() }
+        Self::of_all([process])
+    }
+
+    pub(crate) fn of_all<'a>(processes: impl IntoIterator<Item = &'a Process>) -> Self {
+        let folders = processes.into_iter().map(|it| format!("/proc/{}/task", it.id()).into());
+        Self { threads_folders: folders.collect(), nanoseconds_by_thread: BTreeMap::new() }
     }
 
     /// The CPU time so far. The time of a running thread lags by up to a tick of the scheduler.
@@ -69,7 +73,7 @@ impl CpuClock {
     /// Waits until the process has finished its background work.
     pub(crate) fn wait_until_idle(&mut self) {
         let started = Instant::now();
-        while self.share_of_core() >= IDLE_SHARE {
+        while !self.is_idle() {
             assert!(started.elapsed() < IDLE_TIMEOUT, "the process does not become idle");
         }
     }
@@ -77,7 +81,11 @@ impl CpuClock {
     /// Like [`Self::wait_until_idle`], but returns after `time` even if the process is still busy.
     pub(crate) fn settle(&mut self, time: Duration) {
         let started = Instant::now();
-        while self.share_of_core() >= IDLE_SHARE && started.elapsed() < time {}
+        while !self.is_idle() && started.elapsed() < time {}
+    }
+
+    fn is_idle(&mut self) -> bool {
+        self.share_of_core() < IDLE_SHARE * self.threads_folders.len() as f64
     }
 
     /// The share of a core that the process uses during the next [`IDLE_WINDOW`].
@@ -96,7 +104,8 @@ impl CpuClock {
     }
 
     fn threads(&self) -> impl Iterator<Item = PathBuf> + use<> {
-        let entries = std::fs::read_dir(&self.threads_folder).expect("the process runs, on Linux");
+        let list = |folder| std::fs::read_dir(folder).expect("the process runs, on Linux");
+        let entries = self.threads_folders.clone().into_iter().flat_map(list);
         entries.filter_map(|entry| Some(entry.ok()?.path()))
     }
 }

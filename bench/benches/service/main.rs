@@ -10,7 +10,8 @@
 //! - `growth`: memory, start, backup, restore and join with 1 and 10 million likes; see [`growth`].
 //! - `recovery`: start, backup, restore, join and return next to Valkey.
 //! - `regions`: clicks and joins with nodes in three regions.
-//! - `scaling`: what each request costs at ten times the data.
+//! - `commands`: import, export, backup, merge, remove and restore at two sizes, on one node, three voters and two shards.
+//! - `scaling`: what each request costs at those sizes, on the same clusters.
 //!
 //! `LIKEWISE_BINARY` names another binary to measure. `-- --quick` only checks that everything works. The files need a few
 //! gigabytes in the target folder, or in the folder that `LIKEWISE_BENCH_FOLDER` names.
@@ -49,6 +50,7 @@ mod growth;
 mod recovery;
 mod regions;
 mod scaling;
+mod commands;
 
 use std::path::Path;
 use std::time::Duration;
@@ -67,6 +69,7 @@ struct Scale {
     /// Likes in the comparison. The data of the other parts is a multiple or a fraction of it.
     likes: u32,
     /// How long the servers must be quiet before a step of `recovery` is over. A snapshot begins up to two seconds after a restore.
+    /// With zero, `scaling` does not wait for background work either.
     quiet_time: Duration,
     /// The scale of `overload` and `crowd`.
     overload: overload::Scale,
@@ -112,6 +115,7 @@ const PARTS: &[(&str, Benchmark)] = &[
     ("growth", growth::run),
     ("recovery", recovery::run),
     ("regions", regions::run),
+    ("commands", commands::run),
     ("scaling", scaling::run),
 ];
 

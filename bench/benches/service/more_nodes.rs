@@ -7,19 +7,16 @@ use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use likewise_harness::node::Setup;
-
 use crate::Scale;
-use crate::cluster;
+use crate::cluster::{self, Shape};
 use crate::competitors::skip;
-use crate::cpu::CpuClock;
 use crate::figures::{median_by, print_head, print_row};
 use crate::http::call;
 use crate::likes::Random;
 use crate::load::Pool;
 use crate::node::Node;
 use crate::overload::connection::raise_limit_of_files;
-use crate::service::{Durability, Service};
+use crate::service::Service;
 use crate::share::Share;
 
 /// The share of a core for each node.
@@ -38,21 +35,13 @@ const POSTS: u32 = 10_000;
 /// A node with less than a core would start one worker, if it had its share from the start.
 const ONE_WORKER: [&str; 2] = ["env", "TOKIO_WORKER_THREADS=1"];
 
-/// A row of the table. The first three nodes of each shard are its voters.
-#[derive(Clone, Copy)]
-struct Shape {
-    name: &'static str,
-    shards: usize,
-    /// The nodes of each shard.
-    nodes: usize,
-}
-
+/// The rows of the table.
 const SHAPES: [Shape; 5] = [
-    Shape { name: "one node", shards: 1, nodes: 1 },
-    Shape { name: "three voters", shards: 1, nodes: 3 },
-    Shape { name: "six nodes", shards: 1, nodes: 6 },
-    Shape { name: "two shards of one node", shards: 2, nodes: 1 },
-    Shape { name: "two shards of three voters", shards: 2, nodes: 3 },
+    Shape::ONE_NODE,
+    Shape::THREE_VOTERS,
+    Shape::SIX_NODES,
+    Shape::TWO_SHARDS,
+    Shape::TWO_SHARDS_OF_THREE,
 ];
 
 /// A column of the table.
@@ -97,8 +86,8 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     print_head(&title, &columns);
     for (number, shape) in SHAPES.into_iter().enumerate().step_by(scale.overload.row_step) {
         let folder = folder.join(number.to_string());
-        let cluster = Servers::cluster(&folder, shape);
-        let single = Servers::single(&folder.join("single"));
+        let cluster = Servers::start(&folder, shape);
+        let single = Servers::start(&folder.join("single"), Shape::ONE_NODE);
         let cells = WORKLOADS.map(|workload| compare(&cluster, &single, workload, runs, time));
         let busy = cells.iter().map(|(cluster, _)| cluster.busy).fold(f64::MAX, f64::min);
         let ratios = cells.map(|(cluster, single)| format!("{:.1}", cluster.rate / single.rate));
@@ -128,7 +117,7 @@ fn compare(
     run(time / 2);
     let all = Vec::from_iter((0..runs).map(|_| run(time)));
     // The copies of these likes must not be left for the next column.
-    cluster.wait_until_equal();
+    cluster.shape.wait_until_equal(&cluster.nodes);
     median_by(all, |(cluster, single)| cluster.rate / single.rate)
 }
 
@@ -146,26 +135,14 @@ struct Servers {
     /// The shares come first, so that they are lifted before the nodes stop.
     _shares: Vec<Share>,
     nodes: Vec<Node>,
-    shards: usize,
+    shape: Shape,
 }
 
 impl Servers {
-    fn single(folder: &Path) -> Self {
-        Self::limit(
-            vec![Node::start(Setup::single(folder).under(&ONE_WORKER), Durability::Always)],
-            1,
-        )
-    }
-
-    fn cluster(folder: &Path, Shape { shards, nodes, .. }: Shape) -> Self {
-        let adapt =
-            |number, setup: Setup| cluster::in_shard(setup.under(&ONE_WORKER), number, shards);
-        Self::limit(cluster::start(folder, shards * nodes, adapt), shards)
-    }
-
-    fn limit(nodes: Vec<Node>, shards: usize) -> Self {
+    fn start(folder: &Path, shape: Shape) -> Self {
+        let nodes = shape.start_with(folder, |setup| setup.under(&ONE_WORKER));
         let shares = nodes.iter().map(|node| Share::of(node.process(), SHARE, PERIOD)).collect();
-        Self { _shares: shares, nodes, shards }
+        Self { _shares: shares, nodes, shape }
     }
 
     fn connect(&self) -> Pool {
@@ -174,20 +151,14 @@ impl Servers {
     }
 
     fn serve(&self, pool: &Pool, workload: Workload, time: Duration) -> Served {
-        let mut clocks = Vec::from_iter(self.nodes.iter().map(|node| CpuClock::of(node.process())));
-        let mut cpu_time = || clocks.iter_mut().map(CpuClock::read).sum::<Duration>();
-        let before = cpu_time();
+        let mut clock = cluster::clock(&self.nodes);
+        let before = clock.read();
         let run = pool.measure(time, move |_, to| workload.ask(to));
         let seconds = run.measured.elapsed.as_secs_f64();
         Served {
             rate: (run.measured.requests - run.refused) as f64 / seconds,
-            busy: (cpu_time() - before).as_secs_f64() / (seconds * SHARE * self.nodes.len() as f64),
-        }
-    }
-
-    fn wait_until_equal(&self) {
-        for shard in 0..self.shards {
-            cluster::wait_until_equal(self.nodes.iter().skip(shard).step_by(self.shards));
+            busy: (clock.read() - before).as_secs_f64()
+                / (seconds * SHARE * self.nodes.len() as f64),
         }
     }
 }

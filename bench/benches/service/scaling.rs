@@ -1,44 +1,45 @@
-//! Shows whether a request costs what its answer costs: two nodes, one with ten times the data of the other, answer
-//! the same requests with answers of the same size.
+//! Shows whether a request costs what its answer costs: two clusters, one with ten times the data of the other, answer
+//! the same requests with answers of the same size. There is a table for each shape of a cluster.
 
 mod data;
+mod requests;
 mod costs;
 
 use std::path::Path;
 
-use likewise_harness::node::Setup;
-
 use self::data::Data;
 use crate::Scale;
+use crate::cluster::{self, Shape};
 use crate::cores::Cores;
 use crate::figures::{grouped, print_head};
 use crate::node::Node;
-use crate::service::Durability;
 
-/// A node with its data.
-struct Filled {
-    node: Node,
-    data: Data,
-}
+/// The clusters that are measured at two sizes, here and in [`crate::commands`].
+pub(crate) const SHAPES: [Shape; 3] = [Shape::ONE_NODE, Shape::THREE_VOTERS, Shape::TWO_SHARDS];
+
+/// With fewer likes, the lists of the smaller cluster would be shorter than a page.
+const LIKES_MIN: u32 = 20_000;
 
 pub(crate) fn run(folder: &Path, scale: Scale) {
     let cores = Cores::divide();
-    let nodes = [("small", 1), ("large", 10)].map(|(name, factor)| {
-        let data = Data::new(scale.likes, factor, costs::requests_per_row(scale));
-        // A node that does not sync can't be a voter.
-        let setup = Setup::new(name, folder).one_copy();
-        let node = cores.start_server(|| Node::start(setup, Durability::Never));
-        data.write(node.http());
-        node.wait_until_idle();
-        Filled { node, data }
-    });
-    let [small, large] = nodes.each_ref().map(|it| format!("{} likes", grouped(it.data.likes)));
-    let first = format!("latency of the first request, {large}");
-    print_head(
-        &format!("CPU time of a request: {cores}"),
-        &["request", &small, &large, "ratio", &first],
-    );
-    for row in &costs::ROWS {
-        costs::print(row, &nodes, scale);
+    let sizes = [1, 10].map(|factor| factor * LIKES_MIN.max(scale.likes / 10));
+    for shape in SHAPES {
+        let clusters: [Vec<Node>; 2] = sizes.map(|likes| {
+            let folder = folder.join(shape.name).join(likes.to_string());
+            let nodes = cores.start_server(|| shape.start(&folder));
+            Data::new(likes, sizes[0], costs::requests_per_row(scale)).write(nodes[0].http());
+            shape.wait_until_equal(&nodes);
+            cluster::clock(&nodes).wait_until_idle();
+            nodes
+        });
+        let [small, large] = sizes.map(|likes| format!("{} likes", grouped(likes)));
+        let first = format!("latency of the first request, {large}");
+        print_head(
+            &format!("CPU time of all nodes for a request, {}: {cores}", shape.name),
+            &["request", &small, &large, "ratio", &first],
+        );
+        for row in requests::ROWS {
+            costs::print(row, &clusters, scale);
+        }
     }
 }

@@ -10,9 +10,10 @@ use likewise_harness::wait::{check, wait_until};
 
 use super::cost::Costs;
 use super::data::Data;
+use crate::cluster::Shape;
 use crate::node::Node;
+use crate::restore;
 use crate::service::{Durability, START_TIMEOUT};
-use crate::{cluster, restore};
 
 pub(super) const START: &str = "start";
 pub(super) const RETURN: &str = "return after 20,000 missed changes, without a backlog";
@@ -113,12 +114,14 @@ fn measure_files(node: &Node, folder: &Path, costs: &mut Costs) {
     // `--force` would compare the file of the previous run with the node.
     let _ = std::fs::remove_file(file);
     costs.measure(BACKUP, || run(node, &["backup", file]));
-    for (step, voters) in [(RESTORE, 1), (RESTORE_INTO_CLUSTER, 3)] {
-        let mut restored = cluster::start(&folder.join("restored"), voters, |_, setup| setup);
+    for (step, shape) in [(RESTORE, Shape::ONE_NODE), (RESTORE_INTO_CLUSTER, Shape::THREE_VOTERS)] {
+        let mut restored = shape.start(&folder.join("restored"));
         costs.measure(step, || {
             run(&restored[0], &["restore", file]);
-            wait_until_equal(&Vec::from_iter(restored.iter().chain([node])));
+            shape.wait_until_equal(&restored);
         });
+        let likes = |node: &Node| node.metric("likewise_likes", "");
+        assert_eq!(likes(&restored[0]), likes(node), "the restore brings all likes");
         restored.iter_mut().for_each(|node| node.child.wipe());
     }
 }

@@ -31,7 +31,7 @@ const REGULARS: u32 = 100;
 /// The sizes of the parts.
 #[derive(Clone, Copy)]
 pub(super) struct Data {
-    pub(super) likes: u32,
+    likes: u32,
     /// The likes in each of the parts that don't grow.
     fixed_likes: u32,
     /// The number of posts that get deleted.
@@ -39,8 +39,9 @@ pub(super) struct Data {
 }
 
 impl Data {
-    pub(super) const fn new(base_likes: u32, factor: u32, doomed_posts: u32) -> Self {
-        Self { likes: base_likes * factor, fixed_likes: base_likes / 200, doomed_posts }
+    /// `base_likes` are the likes of the smaller size.
+    pub(super) const fn new(likes: u32, base_likes: u32, doomed_posts: u32) -> Self {
+        Self { likes, fixed_likes: base_likes / 200, doomed_posts }
     }
 
     /// The number of ordinary users, all of whom like the giant post.
