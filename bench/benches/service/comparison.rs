@@ -7,25 +7,27 @@ mod workloads;
 mod answers;
 mod memory;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_harness::node::Setup;
 use likewise_harness::wait::{check, wait_until};
 
-use self::workloads::{Data, IDS, Workload};
+use self::workloads::Workload;
 use crate::Scale;
+use crate::cluster::Shape;
 use crate::competitors::Competitors;
 use crate::cores::Cores;
 use crate::figures::{grouped, median_by, milliseconds, print_head, print_row};
 use crate::likes::{Like, Random};
-use crate::load::{Pool, Run, write_all};
+use crate::load::{Pool, Run};
+use crate::long_tail::{self, Data, IDS};
 use crate::nginx::FixedResponse;
 use crate::node::Node;
 use crate::postgres::Postgres;
-use crate::protocol::Endpoint;
 use crate::protocol::Protocol::{self, Http, RedisPort, Sql, ValkeyWithCounters};
+use crate::replicated::Replicated;
 use crate::service::{Durability, START_TIMEOUT, Service};
 use crate::valkey::{NO_REWRITES, Valkey};
 
@@ -58,7 +60,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     let servers = comparison.start(Durability::Never, &ALL);
     servers.load(&likes);
     answers::assert_same(&servers.all, data, &likes);
-    servers.print_head(&format!("A likes table with {}: {method}", workloads::describe(&likes)));
+    servers.print_head(&format!("A likes table with {}: {method}", long_tail::describe(&likes)));
     servers.print_rows(&workloads::READS, data);
     // The reads have built the indexes that a server builds on demand.
     servers.print_bytes(likes.len());
@@ -67,6 +69,9 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     let servers = comparison.start(Durability::Always, &ALL);
     servers.load(&likes);
     servers.print_rows(&workloads::DURABLE_WRITES, data);
+    let servers = comparison.replicate(servers);
+    servers.load(&likes);
+    servers.print_rows(&workloads::REPLICATED_WRITES, data);
     drop(servers);
 
     let servers = comparison.start(Durability::Never, &[RedisPort, Protocol::Valkey]);
@@ -82,11 +87,6 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     memory::run(&comparison);
 }
 
-fn load(endpoint: Endpoint, likes: &Arc<Vec<Like>>) {
-    let (likes, numbers) = (likes.clone(), 0..likes.len() as u32);
-    write_all(endpoint, IDS, numbers, move |number| likes[number as usize]);
-}
-
 /// What all tables have in common.
 struct Comparison<'a> {
     folder: &'a Path,
@@ -98,13 +98,38 @@ struct Comparison<'a> {
 impl Comparison<'_> {
     /// Starts an empty server for each of these protocols, unless the server is not installed.
     fn start(&self, durability: Durability, protocols: &[Protocol]) -> Servers {
+        let folder = self.empty_folder();
+        let start =
+            |&protocol| self.cores.start_server(|| self.start_one(&folder, durability, protocol));
+        let all = Vec::from_iter(protocols.iter().filter_map(start));
+        Servers { columns: all.iter().map(|it| it.protocol).collect(), all, scale: self.scale }
+    }
+
+    /// Replaces each server by three empty ones, which share the core. Only Likewise and plain Valkey keep their columns filled.
+    fn replicate(&self, Servers { all, columns, scale }: Servers) -> Servers {
+        let kept = Vec::from_iter(all.into_iter().map(|server| (server.name, server.protocol)));
+        let (folder, shape) = (self.empty_folder(), Shape::THREE_VOTERS);
+        let start = |(name, protocol): (String, Protocol)| {
+            let folder = folder.join(&name);
+            let service: Box<dyn Service> = match (protocol, &self.competitors.valkey) {
+                (Http | RedisPort, _) => Box::new(Replicated::nodes(&folder, shape, protocol)),
+                (Protocol::Valkey, Some((_, program))) => {
+                    Box::new(Replicated::valkey(program, &folder, shape))
+                }
+                _ => return None,
+            };
+            Some(Server { name, protocol, empty_bytes: service.memory_bytes(), service })
+        };
+        let all = self.cores.start_server(|| kept.into_iter().filter_map(start).collect());
+        Servers { all, columns, scale }
+    }
+
+    fn empty_folder(&self) -> PathBuf {
         let folder = self.folder.join("servers");
         if folder.exists() {
             std::fs::remove_dir_all(&folder).expect("the folder can be removed");
         }
-        let start =
-            |&protocol| self.cores.start_server(|| self.start_one(&folder, durability, protocol));
-        Servers { all: protocols.iter().filter_map(start).collect(), scale: self.scale }
+        folder
     }
 
     fn start_one(
@@ -120,7 +145,7 @@ impl Comparison<'_> {
         let (name, service): (&str, Box<dyn Service>) = match protocol {
             Http => ("Likewise, HTTP", Box::new(node("http"))),
             RedisPort => ("Likewise, Redis port", Box::new(node("port").over_redis_port())),
-            Protocol::Valkey => {
+            Protocol::Valkey | Protocol::ValkeyWithReplicas => {
                 let (name, program) = self.competitors.valkey.as_ref()?;
                 (name, Box::new(valkey(program, "sets")))
             }
@@ -168,10 +193,12 @@ impl Server {
 
     /// Waits for the end of snapshots and other background work, which would slow down the next server.
     fn wait_until_idle(&self) {
+        let cpu_seconds =
+            || self.service.processes().iter().map(|it| it.cpu_seconds()).sum::<f64>();
         wait_until("the server is idle", START_TIMEOUT, || {
-            let before = self.service.process().cpu_seconds();
+            let before = cpu_seconds();
             std::thread::sleep(IDLE_WINDOW);
-            check(self.service.process().cpu_seconds() == before, || self.name.clone())
+            check(cpu_seconds() == before, || self.name.clone())
         });
     }
 
@@ -179,12 +206,12 @@ impl Server {
     fn connect(&self, workload: &Workload, data: Data) -> Option<Pool> {
         let request = (workload.request)(data, &mut Random::new(0));
         let is_supported = self.protocol.append(&mut Vec::new(), IDS, &request) > 0;
-        is_supported.then(|| Pool::open(self.service.endpoint(), workload.connections))
+        is_supported.then(|| Pool::spread(&self.service.endpoints(), workload.connections))
     }
 
     /// Runs a workload. All servers get the same requests for the same `seed`.
     fn run(&self, pool: &Pool, workload: &Workload, data: Data, time: Duration, seed: u64) -> Run {
-        let (protocol, request) = (self.protocol, workload.request);
+        let (protocol, request) = (self.service.endpoint().protocol, workload.request);
         let run = pool.measure(time, move |number, to| {
             protocol.append(to, IDS, &request(data, &mut Random::new(seed ^ number)))
         });
@@ -199,13 +226,15 @@ type Cell = Option<(f64, String)>;
 /// The servers of a table.
 struct Servers {
     all: Vec<Server>,
+    /// The columns of the table. Those at the end may have no server.
+    columns: Vec<Protocol>,
     scale: Scale,
 }
 
 impl Servers {
     fn load(&self, likes: &Arc<Vec<Like>>) {
         for server in self.all.iter().filter(|server| server.stores_likes()) {
-            load(server.service.endpoint(), likes);
+            long_tail::load(server.service.endpoint(), IDS, likes);
             server.service.maintain();
             server.wait_until_idle();
         }
@@ -213,7 +242,7 @@ impl Servers {
 
     /// The ratios of which both servers are present: a name, and the positions of dividend and divisor.
     fn ratios(&self) -> impl Iterator<Item = (&str, usize, usize)> {
-        let position = |protocol| self.all.iter().position(|server| server.protocol == protocol);
+        let position = |protocol| self.columns.iter().position(|&column| column == protocol);
         RATIOS.into_iter().filter_map(move |(name, ours, theirs)| {
             Some((name, position(ours)?, position(theirs)?))
         })
@@ -262,7 +291,7 @@ impl Servers {
     }
 
     fn print_row(&self, name: &str, cells: &[Cell]) {
-        let texts = cells.iter().map(|cell| Some(cell.as_ref()?.1.clone()));
+        let texts = (0..self.columns.len()).map(|at| Some(cells.get(at)?.as_ref()?.1.clone()));
         let ratios = self.ratios().map(|(_, ours, theirs)| {
             Some(format!("{:.2}", cells[ours].as_ref()?.0 / cells[theirs].as_ref()?.0))
         });

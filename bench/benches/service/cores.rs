@@ -1,8 +1,9 @@
-//! Pins the measured server to one core and the load generator to another.
+//! Pins the measured server to one core and the load generator to another, or both to the same core.
 
 use std::fmt;
+use std::process::Command;
 
-use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
+use rustix::thread::{CpuSet, gettid, sched_getaffinity, sched_setaffinity};
 
 /// The cores of a measurement. The current thread stays on the core of the load generator until this is dropped.
 pub(crate) struct Cores {
@@ -47,6 +48,21 @@ impl fmt::Display for Cores {
         }
         write!(f, "servers on core {server}, load on core {load}, of {}", all.count())
     }
+}
+
+/// Runs `work` and all processes that it starts on one core, with the policy `SCHED_BATCH`. Under that policy, a thread that
+/// wakes up does not interrupt the running thread.
+pub(crate) fn on_one_core(work: impl FnOnce() + Send) {
+    // A thread of its own takes the policy with it when it ends.
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            let _cores = Cores::divide();
+            let thread = gettid().as_raw_nonzero().to_string();
+            let status = Command::new("chrt").args(["--batch", "--pid", "0", &thread]).status();
+            assert!(status.expect("chrt is installed").success(), "chrt has failed");
+            work();
+        });
+    });
 }
 
 fn only(core: usize) -> CpuSet {

@@ -46,15 +46,14 @@ pub(crate) struct Pool {
 
 impl Pool {
     pub(crate) fn open(endpoint: Endpoint, connections: usize) -> Self {
-        let streams = (0..connections).map(|_| endpoint.connect().expect("the server listens"));
-        Self { protocol: endpoint.protocol, streams: streams.collect(), allows_refusals: false }
+        Self::spread(&[endpoint], connections)
     }
 
-    /// The connections of both pools, whose servers must have the same protocol.
-    pub(crate) fn join(mut self, other: Self) -> Self {
-        assert!(self.protocol == other.protocol, "a pool has one protocol");
-        self.streams.extend(other.streams);
-        self
+    /// Spreads the connections evenly over endpoints that have the same protocol.
+    pub(crate) fn spread(endpoints: &[Endpoint], connections: usize) -> Self {
+        let connect = |endpoint: &Endpoint| endpoint.connect().expect("the server listens");
+        let streams = endpoints.iter().cycle().take(connections).map(connect).collect();
+        Self { protocol: endpoints[0].protocol, streams, allows_refusals: false }
     }
 
     /// The same pool, but a 503 is counted and does not end the benchmark. Each request must have one response.
@@ -181,7 +180,17 @@ impl Connection {
         request: &[u8],
         responses: usize,
     ) -> Result<Vec<u8>, String> {
+        self.write(request);
+        self.read(responses)
+    }
+
+    /// Sends a request without waiting for its responses.
+    pub(crate) fn write(&mut self, request: &[u8]) {
         self.stream.write_all(request).expect("the server accepts the request");
+    }
+
+    /// Waits for this many responses. If the request has failed, the error is the response as text.
+    pub(crate) fn read(&mut self, responses: usize) -> Result<Vec<u8>, String> {
         let mut received = Vec::new();
         let mut part = [0; 16 << 10];
         let (mut missing, mut answered_bytes) = (responses, 0);

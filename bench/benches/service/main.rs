@@ -3,6 +3,7 @@
 //! `cargo bench -p likewise-bench --bench service -- PART` runs one part:
 //!
 //! - `comparison`: throughput and memory next to Valkey, PostgreSQL and nginx. Missing servers are skipped with a message.
+//! - `writes`: the CPU time of all servers for a like, next to Valkey with the same promise; see [`writes`].
 //! - `more_nodes`: how many likes and counts more nodes and more shards serve.
 //! - `overload`: what servers answer in time during a peak, next to Valkey; see [`overload`].
 //! - `crowd`: likes and live counts while thousands of readers watch one post.
@@ -32,16 +33,19 @@ mod http;
 mod resp;
 mod sql;
 mod load;
+mod long_tail;
 mod open_loop;
 mod restore;
 mod service;
 mod node;
 mod cluster;
 mod valkey;
+mod replicated;
 mod postgres;
 mod nginx;
 mod competitors;
 mod comparison;
+mod writes;
 mod more_nodes;
 mod overload;
 mod crowd;
@@ -108,6 +112,7 @@ type Benchmark = fn(folder: &Path, scale: Scale);
 
 const PARTS: &[(&str, Benchmark)] = &[
     ("comparison", comparison::run),
+    ("writes", writes::run),
     ("more_nodes", more_nodes::run),
     ("overload", overload::run),
     ("crowd", crowd::run),

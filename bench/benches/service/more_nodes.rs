@@ -146,8 +146,8 @@ impl Servers {
     }
 
     fn connect(&self) -> Pool {
-        let pools = self.nodes.iter().map(|node| Pool::open(node.http(), CONNECTIONS));
-        pools.reduce(Pool::join).expect("there is a node").allowing_refusals()
+        let endpoints = Vec::from_iter(self.nodes.iter().map(Node::http));
+        Pool::spread(&endpoints, CONNECTIONS * endpoints.len()).allowing_refusals()
     }
 
     fn serve(&self, pool: &Pool, workload: Workload, time: Duration) -> Served {

@@ -52,6 +52,8 @@ pub(crate) enum Protocol {
     Valkey,
     /// The same as [`Self::Valkey`], and a hash with the count of each post.
     ValkeyWithCounters,
+    /// The same as [`Self::Valkey`], but each request also waits until a replica has its writes.
+    ValkeyWithReplicas,
     Sql,
     /// The HTTP requests of Likewise, at a server that stores nothing. Its response is only as large as that of a small read.
     FixedResponse,
@@ -65,6 +67,9 @@ impl Protocol {
             Self::RedisPort => resp::append(to, ids, request),
             Self::Valkey => resp::append_with_users(to, ids, request),
             Self::ValkeyWithCounters => resp::append_with_counters(to, ids, request),
+            Self::ValkeyWithReplicas => {
+                resp::append_with_users(to, ids, request) + resp::wait_for_replica(to)
+            }
             Self::Sql => sql::append(to, ids, request),
             Self::FixedResponse => match request {
                 Request::IsLiked(_) | Request::Count { .. } => http::append(to, ids, request),
@@ -77,7 +82,10 @@ impl Protocol {
     pub(crate) fn answer(self, received: &[u8]) -> Result<Option<usize>, String> {
         match self {
             Self::Http | Self::FixedResponse => http::answer(received),
-            Self::RedisPort | Self::Valkey | Self::ValkeyWithCounters => resp::answer(received),
+            Self::RedisPort
+            | Self::Valkey
+            | Self::ValkeyWithCounters
+            | Self::ValkeyWithReplicas => resp::answer(received),
             Self::Sql => sql::answer(received),
         }
     }

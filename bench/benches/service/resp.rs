@@ -76,6 +76,13 @@ pub(crate) fn append_with_counters(to: &mut Vec<u8>, ids: Ids, request: &Request
     }
 }
 
+/// Appends a command that waits until one replica has all writes of this connection. A replica that syncs each write
+/// acknowledges after its sync. With `WAITAOF`, the primary learns of that sync only with the next acknowledgement, so
+/// clients that all wait would wait for a timer of one second.
+pub(crate) fn wait_for_replica(to: &mut Vec<u8>) -> usize {
+    command(to, &[&"WAIT", &1, &0])
+}
+
 /// Appends a command. It has one response.
 pub(crate) fn command(to: &mut Vec<u8>, words: &[&dyn Display]) -> usize {
     let mut text = Vec::with_capacity(WORD_BYTES);

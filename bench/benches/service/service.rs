@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use likewise_harness::process::Process;
 
+use crate::cpu::CpuClock;
 use crate::protocol::Endpoint;
 
 /// How long a server may take to start or to stop.
@@ -24,6 +25,20 @@ pub(crate) enum Durability {
 pub(crate) trait Service {
     fn endpoint(&self) -> Endpoint;
     fn process(&self) -> &Process;
+
+    /// The endpoints over which clients spread their connections.
+    fn endpoints(&self) -> Vec<Endpoint> {
+        vec![self.endpoint()]
+    }
+
+    /// All processes of a service that has several.
+    fn processes(&self) -> Vec<&Process> {
+        vec![self.process()]
+    }
+
+    fn clock(&self) -> CpuClock {
+        CpuClock::of_all(self.processes())
+    }
 
     /// Bytes of memory in use: by default, the resident memory of the process.
     fn memory_bytes(&self) -> f64 {

@@ -6,9 +6,9 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::Value;
 
 use super::Server;
-use super::workloads::{Data, IDS};
 use crate::likes::{Like, Random};
 use crate::load::Connection;
+use crate::long_tail::{Data, IDS};
 use crate::protocol::{Protocol, Request};
 
 /// The number of stored likes whose posts and users are read.
