@@ -13,6 +13,7 @@
 //! - `regions`: clicks and joins with nodes in three regions.
 //! - `commands`: import, export, backup, merge, remove and restore at two sizes, on one node, three voters and two shards.
 //! - `scaling`: what each request costs at those sizes, on the same clusters.
+//! - `baseline`: the p99 of clicks and the memory next to the binary in `LIKEWISE_BENCH_BASELINE`; see [`baseline`].
 //!
 //! `LIKEWISE_BINARY` names another binary to measure. `-- --quick` only checks that everything works. The files need a few
 //! gigabytes in the target folder, or in the folder that `LIKEWISE_BENCH_FOLDER` names.
@@ -39,6 +40,7 @@ mod restore;
 mod service;
 mod node;
 mod cluster;
+mod distant;
 mod valkey;
 mod replicated;
 mod postgres;
@@ -55,6 +57,7 @@ mod recovery;
 mod regions;
 mod scaling;
 mod commands;
+mod baseline;
 
 use std::path::Path;
 use std::time::Duration;
@@ -122,6 +125,7 @@ const PARTS: &[(&str, Benchmark)] = &[
     ("regions", regions::run),
     ("commands", commands::run),
     ("scaling", scaling::run),
+    ("baseline", baseline::run),
 ];
 
 fn main() {
