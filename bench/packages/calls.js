@@ -39,7 +39,7 @@ const ours = new Likewise(facts.url, { token: facts.token });
 
 /**
  * @param {Redis} theirs
- * @returns {Record<string, [Call, Call]>} a call of Likewise, and the commands of Valkey for the same job
+ * @returns {[Call, Call][]} for each job of calls.py, a call of Likewise and the commands of Valkey
  */
 function jobs(theirs) {
   const theirLike = () => theirs.fcall("like", 3, facts.counters, nextPost(), nextReader(), Math.floor(Date.now() / 1000));
@@ -48,11 +48,11 @@ function jobs(theirs) {
     const posts = nextFeed();
     return theirs.fcall("feed", 1 + posts.length, nextReader(), ...posts);
   };
-  return {
-    count: [() => ours.count(nextPost()), () => theirs.zcard(nextPost())],
-    like: [() => ours.like(nextPost(), nextReader()), theirLike],
-    "feed of 50": [ourFeed, theirFeed],
-  };
+  return [
+    [() => ours.count(nextPost()), () => theirs.zcard(nextPost())],
+    [() => ours.like(nextPost(), nextReader()), theirLike],
+    [ourFeed, theirFeed],
+  ];
 }
 
 /**
@@ -73,15 +73,16 @@ async function round(call, atOnce) {
 for (const atOnce of [1, facts.atOnce]) {
   // Automatic pipelines are the fastest setting for calls that run together.
   const theirs = new Redis(facts.port, "127.0.0.1", { enableAutoPipelining: atOnce > 1 });
-  for (const [name, [ourCall, theirCall]] of Object.entries(jobs(theirs))) {
+  const times = [];
+  for (const [ourCall, theirCall] of jobs(theirs)) {
     const ourTimes = [];
     const theirTimes = [];
     for (let done = 0; done < WARM_UP_ROUNDS + facts.rounds; done++) {
       ourTimes.push(await round(ourCall, atOnce));
       theirTimes.push(await round(theirCall, atOnce));
     }
-    const client = atOnce > 1 ? `Node.js, ${atOnce} at once` : "Node.js";
-    console.log(JSON.stringify([client, name, ourTimes.slice(WARM_UP_ROUNDS), theirTimes.slice(WARM_UP_ROUNDS)]));
+    times.push([ourTimes.slice(WARM_UP_ROUNDS), theirTimes.slice(WARM_UP_ROUNDS)]);
   }
+  console.log(JSON.stringify([atOnce > 1 ? `Node.js, ${atOnce} at once` : "Node.js", times]));
   theirs.disconnect();
 }

@@ -13,7 +13,7 @@ import statistics
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -37,6 +37,9 @@ AT_ONCE = 32
 
 # A call of Likewise, and the commands of Valkey for the same job. With asyncio, both return something to await.
 Job = tuple[Callable[[], Any], Callable[[], Any]]
+
+# The microseconds of a call in each round, for Likewise and for Valkey.
+Times = tuple[list[float], list[float]]
 
 dice = random.Random(1)
 
@@ -120,23 +123,20 @@ def jobs(ours: Likewise | AsyncLikewise, theirs: Any) -> dict[str, Job]:
     }
 
 
-def print_row(client: str, job: str, ours: list[float], theirs: list[float]) -> None:
-    """Takes the microseconds of a call in each round."""
-    ratio = statistics.median(their / our for our, their in zip(ours, theirs, strict=True))
-    medians = [f"{statistics.median(times):.0f} µs" for times in (ours, theirs)]
-    print(f"| {client} | {job} | {medians[0]} | {medians[1]} | {ratio:.2f} |", flush=True)
+def print_row(client: str, times: Iterable[Times]) -> None:
+    cells = [" / ".join(f"{statistics.median(side):.0f}" for side in of_job) for of_job in times]
+    print(f"| {client} | {' | '.join(cells)} |", flush=True)
 
 
-def measure(client: str, all_jobs: dict[str, Job], rounds: int, repeat: Callable[[Callable[[], Any]], object]) -> None:
+def measure(job: Job, rounds: int, repeat: Callable[[Callable[[], Any]], object]) -> Times:
     """The two sides take turns. `repeat` makes the calls of one round, and the first round only warms up."""
-    for name, job in all_jobs.items():
-        times: tuple[list[float], list[float]] = ([], [])
-        for _ in range(1 + rounds):
-            for call, of_side in zip(job, times, strict=True):
-                began = time.process_time()
-                repeat(call)
-                of_side.append((time.process_time() - began) / CALLS * 1e6)
-        print_row(client, name, times[0][1:], times[1][1:])
+    times: Times = ([], [])
+    for _ in range(1 + rounds):
+        for call, of_side in zip(job, times, strict=True):
+            began = time.process_time()
+            repeat(call)
+            of_side.append((time.process_time() - began) / CALLS * 1e6)
+    return times[0][1:], times[1][1:]
 
 
 def one_at_a_time(call: Callable[[], Any]) -> None:
@@ -158,14 +158,16 @@ def main(url: str, port: int, rounds: int, script: str) -> None:
     theirs = redis.Redis("127.0.0.1", port, decode_responses=True, socket_timeout=5)
     fill(ours, theirs)
     check_answers(ours, theirs)
-    print("| client | call | Likewise | Valkey | Valkey ÷ Likewise |\n|---|---|---:|---:|---:|")
-    measure("Python", jobs(ours, theirs), rounds, one_at_a_time)
+    all_jobs = jobs(ours, theirs)
+    print(f"| µs, Likewise / Valkey | {' | '.join(all_jobs)} |\n|---|{'---:|' * len(all_jobs)}")
+    print_row("Python", [measure(job, rounds, one_at_a_time) for job in all_jobs.values()])
 
     with asyncio.Runner() as runner:
         our_client = AsyncLikewise(url, token=token)
         their_client = redis.asyncio.Redis(host="127.0.0.1", port=port, decode_responses=True, socket_timeout=5)
-        client = f"asyncio, {AT_ONCE} at once"
-        measure(client, jobs(our_client, their_client), rounds, lambda call: runner.run(many_at_once(call)))
+        all_jobs = jobs(our_client, their_client)
+        times = [measure(job, rounds, lambda call: runner.run(many_at_once(call))) for job in all_jobs.values()]
+        print_row(f"asyncio, {AT_ONCE} at once", times)
         for opened in (our_client, their_client):
             runner.run(opened.aclose())
 

@@ -12,7 +12,7 @@ use likewise_harness::client::get;
 
 use crate::Scale;
 use crate::cluster::{self, Shape};
-use crate::figures::{grouped, median_by, megabytes, print_head, print_row};
+use crate::figures::{grouped, median_by, print_head, print_row};
 use crate::likes::{Random, arrival};
 use crate::node::Node;
 use crate::scaling::SHAPES;
@@ -51,21 +51,21 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         write_files(folder, likes).expect("the folder has room");
         SHAPES.map(|shape| Vec::from_iter((0..scale.long_runs).map(|_| measure_all(folder, shape))))
     });
-    let mut columns = vec!["command"];
+    let mut columns = vec!["seconds"];
     columns.extend(SHAPES.map(|shape| shape.name));
-    columns.push("memory of the command");
+    columns.push("MB of the command");
     let [small, large] = sizes.map(grouped);
     print_head(&format!("Commands with {small} / {large} likes"), &columns);
     for (row, name) in ROWS.into_iter().enumerate() {
         let times = (0..SHAPES.len()).map(|shape| {
             costs.each_ref().map(|of_size| {
                 let runs = of_size[shape].iter().map(|run| run[row].seconds);
-                format!("{:.2} s", median_by(runs.collect(), |&seconds| seconds))
+                format!("{:.2}", median_by(runs.collect(), |&seconds| seconds))
             })
         });
         let memory = costs.each_ref().map(|of_size| {
             let bytes = of_size.iter().flatten().map(|run| run[row].bytes).max();
-            megabytes(bytes.expect("there is a run") as f64)
+            grouped(bytes.expect("there is a run") as f64 / 1e6)
         });
         print_row(name, &Vec::from_iter(times.chain([memory]).map(|cell| cell.join(" / "))));
     }

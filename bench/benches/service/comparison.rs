@@ -31,7 +31,7 @@ use crate::replicated::Replicated;
 use crate::service::{Durability, START_TIMEOUT, Service};
 use crate::valkey::{NO_REWRITES, Valkey};
 
-/// The columns of the first table.
+/// The columns of the table of rates.
 const ALL: [Protocol; 6] =
     [Http, RedisPort, Protocol::Valkey, ValkeyWithCounters, Sql, Protocol::FixedResponse];
 
@@ -73,16 +73,6 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     servers.load(&likes);
     servers.print_rows(&workloads::REPLICATED_WRITES, data);
     drop(servers);
-
-    let servers = comparison.start(Durability::Never, &[RedisPort, Protocol::Valkey]);
-    servers.print_head(&format!(
-        "Plain sets, for which Valkey keeps no times and one direction: {method}"
-    ));
-    servers.print_rows(&workloads::SETS, data);
-    drop(servers);
-    comparison
-        .start(Durability::Always, &[RedisPort, Protocol::Valkey])
-        .print_rows(&workloads::DURABLE_SETS, data);
 
     memory::run(&comparison);
 }

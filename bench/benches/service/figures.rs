@@ -33,10 +33,6 @@ pub(crate) fn milliseconds(time: Duration) -> String {
     }
 }
 
-pub(crate) fn megabytes(bytes: f64) -> String {
-    format!("{} MB", grouped(bytes / 1e6))
-}
-
 /// Prints a title and the header of a table. The first column has text, and the others have figures.
 pub(crate) fn print_head(title: &str, columns: &[&str]) {
     println!("\n### {title}\n\n| {} |", columns.join(" | "));

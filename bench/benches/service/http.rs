@@ -50,7 +50,7 @@ pub(crate) fn append(to: &mut Vec<u8>, ids: Ids, request: &Request) -> usize {
         }
         Request::TopOfDay => call(to, "GET", "/v1/top?since=24h&limit=10"),
         // A node accepts only eight bulk requests at once.
-        Request::Pipeline(_) | Request::SetAdd(_) | Request::SetContains(_) => 0,
+        Request::Pipeline(_) | Request::SetAdd(_) => 0,
     }
 }
 

@@ -38,8 +38,6 @@ pub(crate) enum Request {
     TopOfDay,
     /// A pipeline of `SADD`, for which Valkey keeps neither times nor the posts of users.
     SetAdd(Vec<Like>),
-    /// A pipeline of `SISMEMBER`.
-    SetContains(Vec<Like>),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -32,8 +32,7 @@ pub(crate) fn append(to: &mut Vec<u8>, ids: Ids, request: &Request) -> usize {
             posts.iter().map(|&post| count(to, post) + score(to, post, *user)).sum()
         }
         Request::NewestOfPost { post } => newest(to, &ids.post(*post)),
-        Request::SetAdd(likes) => on_sets(to, "SADD", likes),
-        Request::SetContains(likes) => on_sets(to, "SISMEMBER", likes),
+        Request::SetAdd(likes) => add_to_sets(to, likes),
         Request::Feed { all_kinds: true, .. }
         | Request::NewestOfUser { .. }
         | Request::TopOfDay => 0,
@@ -159,10 +158,13 @@ fn newest(to: &mut Vec<u8>, key: &dyn Display) -> usize {
     command(to, &[&"ZREVRANGE", key, &"0", &"49", &"WITHSCORES"])
 }
 
-/// Appends a command for each like. The keys of plain sets are short ids, so they differ from those of sorted sets.
-fn on_sets(to: &mut Vec<u8>, name: &str, likes: &[Like]) -> usize {
+/// Appends an `SADD` for each like. The keys of plain sets are short ids, so they differ from those of sorted sets.
+fn add_to_sets(to: &mut Vec<u8>, likes: &[Like]) -> usize {
     let ids = Ids::Short;
-    likes.iter().map(|like| command(to, &[&name, &ids.post(like.post), &ids.user(like.user)])).sum()
+    likes
+        .iter()
+        .map(|like| command(to, &[&"SADD", &ids.post(like.post), &ids.user(like.user)]))
+        .sum()
 }
 
 /// Appends a type and a length. `write!` would make the load generator slower than the servers.

@@ -78,7 +78,7 @@ pub(crate) fn append(to: &mut Vec<u8>, ids: Ids, request: &Request) -> usize {
         Request::NewestOfPost { post } => ask(to, "of_post", &[post_id(*post)]),
         Request::NewestOfUser { user } => ask(to, "of_user", &[user_id(*user)]),
         Request::TopOfDay => ask(to, "top", &[]),
-        Request::SetAdd(_) | Request::SetContains(_) => return 0,
+        Request::SetAdd(_) => return 0,
     }
     1
 }

@@ -10,14 +10,14 @@ const LIKES_PER_POPULAR_POST: u32 = 1_000;
 /// The number of clients. Each waits for a response before it sends the next request.
 const CONNECTIONS: usize = 64;
 
-/// Commands in a pipeline.
+/// Likes in a pipeline.
 const PIPELINE: usize = 16;
 
 /// A row of a table.
 pub(super) struct Workload {
     pub(super) name: &'static str,
     pub(super) connections: usize,
-    /// The likes or commands in a request, each of which counts in the rate.
+    /// The likes in a request, each of which counts in the rate.
     pub(super) batch: usize,
     pub(super) request: fn(Data, &mut Random) -> Request,
 }
@@ -76,18 +76,6 @@ pub(super) const DURABLE_WRITES: [Workload; 2] = [
 
 pub(super) const REPLICATED_WRITES: [Workload; 1] =
     [Workload::new("like, durable on two of three servers", like)];
-
-pub(super) const SETS: [Workload; 2] = [
-    Workload::pipelined("`SADD`, pipelines of 16", |data, random| {
-        Request::SetAdd(data.members(random, PIPELINE))
-    }),
-    Workload::pipelined("`SISMEMBER`, pipelines of 16", |data, random| {
-        Request::SetContains(data.members(random, PIPELINE))
-    }),
-];
-
-pub(super) const DURABLE_SETS: [Workload; 1] =
-    [Workload::new("`SADD`, durable", |data, random| Request::SetAdd(data.members(random, 1)))];
 
 fn feed(data: Data, random: &mut Random) -> Request {
     Request::Feed { posts: data.feed(random), user: random.below(data.users), all_kinds: false }
