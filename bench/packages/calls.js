@@ -14,7 +14,6 @@ import { Likewise } from "likewise";
  * @property {string[]} posts
  * @property {string[]} readers
  * @property {string[][]} feeds
- * @property {string} popular
  * @property {string} counters the key of Valkey's hash with the counts
  */
 /** @typedef {() => Promise<unknown>} Call */
@@ -37,11 +36,10 @@ const nextPost = cycle(facts.posts);
 const nextReader = cycle(facts.readers);
 const nextFeed = cycle(facts.feeds);
 const ours = new Likewise(facts.url, { token: facts.token });
-const hurried = new Likewise(facts.url, { token: facts.token, deadline: 5000 });
 
 /**
  * @param {Redis} theirs
- * @returns {Record<string, [Call, Call]>} a call of Likewise, and the commands of Valkey for the same job
+ * @returns {[Call, Call][]} for each job of calls.py, a call of Likewise and the commands of Valkey
  */
 function jobs(theirs) {
   const theirLike = () => theirs.fcall("like", 3, facts.counters, nextPost(), nextReader(), Math.floor(Date.now() / 1000));
@@ -50,21 +48,11 @@ function jobs(theirs) {
     const posts = nextFeed();
     return theirs.fcall("feed", 1 + posts.length, nextReader(), ...posts);
   };
-  const theirFeedWithCounters = () => {
-    const posts = nextFeed();
-    return theirs.pipeline().hmget(facts.counters, ...posts).zmscore(nextReader(), ...posts).exec();
-  };
-  return {
-    count: [() => ours.count(nextPost()), () => theirs.zcard(nextPost())],
-    "count with a deadline": [() => hurried.count(nextPost()), () => theirs.zcard(nextPost())],
-    like: [() => ours.like(nextPost(), nextReader()), theirLike],
-    "feed of 50": [ourFeed, theirFeed],
-    "feed of 50, counters": [ourFeed, theirFeedWithCounters],
-    "newest 50": [
-      () => ours.likers(facts.popular, { order: "newest", limit: 50 }).page(),
-      () => theirs.zrevrange(facts.popular, 0, 49, "WITHSCORES"),
-    ],
-  };
+  return [
+    [() => ours.count(nextPost()), () => theirs.zcard(nextPost())],
+    [() => ours.like(nextPost(), nextReader()), theirLike],
+    [ourFeed, theirFeed],
+  ];
 }
 
 /**
@@ -85,15 +73,16 @@ async function round(call, atOnce) {
 for (const atOnce of [1, facts.atOnce]) {
   // Automatic pipelines are the fastest setting for calls that run together.
   const theirs = new Redis(facts.port, "127.0.0.1", { enableAutoPipelining: atOnce > 1 });
-  for (const [name, [ourCall, theirCall]] of Object.entries(jobs(theirs))) {
+  const times = [];
+  for (const [ourCall, theirCall] of jobs(theirs)) {
     const ourTimes = [];
     const theirTimes = [];
     for (let done = 0; done < WARM_UP_ROUNDS + facts.rounds; done++) {
       ourTimes.push(await round(ourCall, atOnce));
       theirTimes.push(await round(theirCall, atOnce));
     }
-    const client = atOnce > 1 ? `Node.js, ${atOnce} at once` : "Node.js";
-    console.log(JSON.stringify([client, name, ourTimes.slice(WARM_UP_ROUNDS), theirTimes.slice(WARM_UP_ROUNDS)]));
+    times.push([ourTimes.slice(WARM_UP_ROUNDS), theirTimes.slice(WARM_UP_ROUNDS)]);
   }
+  console.log(JSON.stringify([atOnce > 1 ? `Node.js, ${atOnce} at once` : "Node.js", times]));
   theirs.disconnect();
 }

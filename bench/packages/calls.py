@@ -13,7 +13,7 @@ import statistics
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -38,6 +38,9 @@ AT_ONCE = 32
 # A call of Likewise, and the commands of Valkey for the same job. With asyncio, both return something to await.
 Job = tuple[Callable[[], Any], Callable[[], Any]]
 
+# The microseconds of a call in each round, for Likewise and for Valkey.
+Times = tuple[list[float], list[float]]
+
 dice = random.Random(1)
 
 
@@ -61,7 +64,6 @@ def any_post() -> str:
 # The ids are drawn before the clock starts. The lengths are primes, so that pairs of a post and a user don't repeat.
 POSTS = [any_post() for _ in range(5003)]
 READERS = [user(dice.randrange(USERS)) for _ in range(4999)]
-POPULAR = post(1)
 FEEDS = [[any_post() for _ in range(50)] for _ in range(101)]
 next_post = itertools.cycle(POSTS).__next__
 next_reader = itertools.cycle(READERS).__next__
@@ -69,7 +71,7 @@ next_feed = itertools.cycle(FEEDS).__next__
 
 
 def fill(ours: Likewise, theirs: Any) -> None:
-    """The likes are distinct and one second apart, so that both servers list them in the same order."""
+    """The likes are distinct and one second apart."""
     theirs.function_load((Path(__file__).parent.parent / "valkey.lua").read_text())
     # The keys of a dictionary are distinct, and keep their order.
     distinct: dict[tuple[str, str], None] = {}
@@ -95,18 +97,6 @@ def their_feed(theirs: Any, posts: list[str], reader: str) -> Any:
     return theirs.fcall("feed", 1 + len(posts), reader, *posts)
 
 
-def their_feed_with_counters(theirs: Any, posts: list[str], reader: str) -> Any:
-    return theirs.pipeline(transaction=False).hmget(COUNTERS, posts).zmscore(reader, posts).execute()
-
-
-def our_newest(ours: Likewise | AsyncLikewise) -> Any:
-    return ours.likers(POPULAR, order="newest", page_size=50).page()
-
-
-def their_newest(theirs: Any) -> Any:
-    return theirs.zrevrange(POPULAR, 0, 49, withscores=True)
-
-
 def check_answers(ours: Likewise, theirs: Any) -> None:
     """Exits unless both servers give the same answers."""
 
@@ -114,48 +104,39 @@ def check_answers(ours: Likewise, theirs: Any) -> None:
         if our_answer != their_answer:
             sys.exit(f"error: the servers disagree about {what}: {our_answer} and {their_answer}")
 
-    newest = [(like["user"], datetime.fromisoformat(like["at"]).timestamp()) for like in our_newest(ours).items]
-    compare("the newest likes", newest, [(liker, at) for liker, at in their_newest(theirs)])
     posts, reader = FEEDS[0], user(USERS)
     for liked in posts[:5]:
         compare("the count after a like", ours.like(liked, reader)["likes"], their_like(theirs, liked, reader))
     feed = [(entry["likes"], entry["liked"]) for entry in ours.query(posts, user=reader)]
-    for ask in (their_feed, their_feed_with_counters):
-        counts, times = ask(theirs, posts, reader)
-        compare("a feed", feed, [(int(count or 0), at is not None) for count, at in zip(counts, times, strict=True)])
+    counts, times = their_feed(theirs, posts, reader)
+    compare("a feed", feed, [(count, at is not None) for count, at in zip(counts, times, strict=True)])
 
 
-def jobs(ours: Likewise | AsyncLikewise, hurried: Likewise | AsyncLikewise, theirs: Any) -> dict[str, Job]:
+def jobs(ours: Likewise | AsyncLikewise, theirs: Any) -> dict[str, Job]:
     def our_feed() -> Any:
         return ours.query(next_feed(), user=next_reader())
 
     return {
         "count": (lambda: ours.count(next_post()), lambda: theirs.zcard(next_post())),
-        "count with a deadline": (lambda: hurried.count(next_post()), lambda: theirs.zcard(next_post())),
         "like": (lambda: ours.like(next_post(), next_reader()), lambda: their_like(theirs, next_post(), next_reader())),
         "feed of 50": (our_feed, lambda: their_feed(theirs, next_feed(), next_reader())),
-        "feed of 50, counters": (our_feed, lambda: their_feed_with_counters(theirs, next_feed(), next_reader())),
-        "newest 50": (lambda: our_newest(ours), lambda: their_newest(theirs)),
     }
 
 
-def print_row(client: str, job: str, ours: list[float], theirs: list[float]) -> None:
-    """Takes the microseconds of a call in each round."""
-    ratio = statistics.median(their / our for our, their in zip(ours, theirs, strict=True))
-    medians = [f"{statistics.median(times):.0f} µs" for times in (ours, theirs)]
-    print(f"| {client} | {job} | {medians[0]} | {medians[1]} | {ratio:.2f} |", flush=True)
+def print_row(client: str, times: Iterable[Times]) -> None:
+    cells = [" / ".join(f"{statistics.median(side):.0f}" for side in of_job) for of_job in times]
+    print(f"| {client} | {' | '.join(cells)} |", flush=True)
 
 
-def measure(client: str, all_jobs: dict[str, Job], rounds: int, repeat: Callable[[Callable[[], Any]], object]) -> None:
+def measure(job: Job, rounds: int, repeat: Callable[[Callable[[], Any]], object]) -> Times:
     """The two sides take turns. `repeat` makes the calls of one round, and the first round only warms up."""
-    for name, job in all_jobs.items():
-        times: tuple[list[float], list[float]] = ([], [])
-        for _ in range(1 + rounds):
-            for call, of_side in zip(job, times, strict=True):
-                began = time.process_time()
-                repeat(call)
-                of_side.append((time.process_time() - began) / CALLS * 1e6)
-        print_row(client, name, times[0][1:], times[1][1:])
+    times: Times = ([], [])
+    for _ in range(1 + rounds):
+        for call, of_side in zip(job, times, strict=True):
+            began = time.process_time()
+            repeat(call)
+            of_side.append((time.process_time() - began) / CALLS * 1e6)
+    return times[0][1:], times[1][1:]
 
 
 def one_at_a_time(call: Callable[[], Any]) -> None:
@@ -177,19 +158,21 @@ def main(url: str, port: int, rounds: int, script: str) -> None:
     theirs = redis.Redis("127.0.0.1", port, decode_responses=True, socket_timeout=5)
     fill(ours, theirs)
     check_answers(ours, theirs)
-    print("| client | call | Likewise | Valkey | Valkey ÷ Likewise |\n|---|---|---:|---:|---:|")
-    measure("Python", jobs(ours, Likewise(url, token=token, deadline=5), theirs), rounds, one_at_a_time)
+    all_jobs = jobs(ours, theirs)
+    print(f"| µs, Likewise / Valkey | {' | '.join(all_jobs)} |\n|---|{'---:|' * len(all_jobs)}")
+    print_row("Python", [measure(job, rounds, one_at_a_time) for job in all_jobs.values()])
 
     with asyncio.Runner() as runner:
-        clients = AsyncLikewise(url, token=token), AsyncLikewise(url, token=token, deadline=5)
+        our_client = AsyncLikewise(url, token=token)
         their_client = redis.asyncio.Redis(host="127.0.0.1", port=port, decode_responses=True, socket_timeout=5)
-        client = f"asyncio, {AT_ONCE} at once"
-        measure(client, jobs(*clients, their_client), rounds, lambda call: runner.run(many_at_once(call)))
-        for opened in (*clients, their_client):
+        all_jobs = jobs(our_client, their_client)
+        times = [measure(job, rounds, lambda call: runner.run(many_at_once(call))) for job in all_jobs.values()]
+        print_row(f"asyncio, {AT_ONCE} at once", times)
+        for opened in (our_client, their_client):
             runner.run(opened.aclose())
 
     # In reverse order, the readers give likes that the Python clients have not given.
-    ids = {"posts": POSTS, "readers": READERS[::-1], "feeds": FEEDS, "popular": POPULAR, "counters": COUNTERS}
+    ids = {"posts": POSTS, "readers": READERS[::-1], "feeds": FEEDS, "counters": COUNTERS}
     facts = {"url": url, "token": token, "port": port, "rounds": rounds, "calls": CALLS, "atOnce": AT_ONCE, **ids}
     output = subprocess.check_output(["node", script], input=json.dumps(facts), text=True)
     for line in output.splitlines():

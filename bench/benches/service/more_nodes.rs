@@ -7,19 +7,16 @@ use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use likewise_harness::node::Setup;
-
 use crate::Scale;
-use crate::cluster;
+use crate::cluster::{self, Shape};
 use crate::competitors::skip;
-use crate::cpu::CpuClock;
-use crate::figures::{grouped, median_by, print_head, print_row};
+use crate::figures::{median_by, print_head, print_row};
 use crate::http::call;
 use crate::likes::Random;
 use crate::load::Pool;
 use crate::node::Node;
 use crate::overload::connection::raise_limit_of_files;
-use crate::service::{Durability, Service};
+use crate::service::Service;
 use crate::share::Share;
 
 /// The share of a core for each node.
@@ -38,31 +35,13 @@ const POSTS: u32 = 10_000;
 /// A node with less than a core would start one worker, if it had its share from the start.
 const ONE_WORKER: [&str; 2] = ["env", "TOKIO_WORKER_THREADS=1"];
 
-/// A row of the table.
-#[derive(Clone, Copy)]
-struct Shape {
-    shards: usize,
-    /// The nodes of each shard.
-    nodes: usize,
-    min_copies: usize,
-}
-
-const fn shape(shards: usize, nodes: usize, min_copies: usize) -> Shape {
-    Shape { shards, nodes, min_copies }
-}
-
-const SHAPES: [Shape; 11] = [
-    shape(1, 1, 1),
-    shape(1, 2, 1),
-    shape(1, 3, 1),
-    shape(1, 6, 1),
-    shape(1, 2, 2),
-    shape(1, 3, 2),
-    shape(1, 6, 2),
-    shape(2, 1, 1),
-    shape(3, 1, 1),
-    shape(2, 3, 2),
-    shape(3, 2, 2),
+/// The rows of the table.
+const SHAPES: [Shape; 5] = [
+    Shape::ONE_NODE,
+    Shape::THREE_VOTERS,
+    Shape::SIX_NODES,
+    Shape::TWO_SHARDS,
+    Shape::TWO_SHARDS_OF_THREE,
 ];
 
 /// A column of the table.
@@ -98,24 +77,23 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         return skip(&format!("more_nodes: this account can't make a cgroup ({error})"));
     }
     raise_limit_of_files();
-    let (runs, time) = (scale.runs.min(3), scale.time * 2);
-    let mut columns = vec!["shards", "nodes of a shard", "`--min-copies`"];
+    let (runs, time) = (scale.runs, scale.time * 3 / 2);
+    let mut columns = vec!["cluster"];
     columns.extend(WORKLOADS.map(|workload| workload.name));
-    columns.extend(["least use of the CPU", "likes / counts a second of the single node"]);
+    columns.push("least use of the CPU");
     let title =
         format!("Rates divided by that of a single node: median of {runs} runs of {time:?}");
     print_head(&title, &columns);
     for (number, shape) in SHAPES.into_iter().enumerate().step_by(scale.overload.row_step) {
         let folder = folder.join(number.to_string());
-        let cluster = Servers::cluster(&folder, shape);
-        let single = Servers::single(&folder.join("single"));
+        let cluster = Servers::start(&folder, shape);
+        let single = Servers::start(&folder.join("single"), Shape::ONE_NODE);
         let cells = WORKLOADS.map(|workload| compare(&cluster, &single, workload, runs, time));
         let busy = cells.iter().map(|(cluster, _)| cluster.busy).fold(f64::MAX, f64::min);
-        let mut row = vec![shape.nodes.to_string(), shape.min_copies.to_string()];
-        row.extend(cells.map(|(cluster, single)| format!("{:.1}", cluster.rate / single.rate)));
+        let ratios = cells.map(|(cluster, single)| format!("{:.1}", cluster.rate / single.rate));
+        let mut row = Vec::from(ratios);
         row.push(format!("{:.0}%", busy * 100.0));
-        row.push([cells[0], cells[2]].map(|(_, single)| grouped(single.rate)).join(" / "));
-        print_row(&shape.shards.to_string(), &row);
+        print_row(shape.name, &row);
     }
 }
 
@@ -139,7 +117,7 @@ fn compare(
     run(time / 2);
     let all = Vec::from_iter((0..runs).map(|_| run(time)));
     // The copies of these likes must not be left for the next column.
-    cluster.wait_until_equal();
+    cluster.shape.wait_until_equal(&cluster.nodes);
     median_by(all, |(cluster, single)| cluster.rate / single.rate)
 }
 
@@ -157,50 +135,30 @@ struct Servers {
     /// The shares come first, so that they are lifted before the nodes stop.
     _shares: Vec<Share>,
     nodes: Vec<Node>,
-    shards: usize,
+    shape: Shape,
 }
 
 impl Servers {
-    fn single(folder: &Path) -> Self {
-        Self::limit(
-            vec![Node::start(Setup::single(folder).under(&ONE_WORKER), Durability::Always)],
-            1,
-        )
-    }
-
-    fn cluster(folder: &Path, Shape { shards, nodes, min_copies }: Shape) -> Self {
-        let adapt = |number, setup: Setup| {
-            let setup = setup.under(&ONE_WORKER).with(&["--min-copies", &min_copies.to_string()]);
-            cluster::in_shard(setup, number, shards)
-        };
-        Self::limit(cluster::start_each(folder, shards * nodes, Durability::Always, adapt), shards)
-    }
-
-    fn limit(nodes: Vec<Node>, shards: usize) -> Self {
+    fn start(folder: &Path, shape: Shape) -> Self {
+        let nodes = shape.start_with(folder, |setup| setup.under(&ONE_WORKER));
         let shares = nodes.iter().map(|node| Share::of(node.process(), SHARE, PERIOD)).collect();
-        Self { _shares: shares, nodes, shards }
+        Self { _shares: shares, nodes, shape }
     }
 
     fn connect(&self) -> Pool {
-        let pools = self.nodes.iter().map(|node| Pool::open(node.http(), CONNECTIONS));
-        pools.reduce(Pool::join).expect("there is a node").allowing_refusals()
+        let endpoints = Vec::from_iter(self.nodes.iter().map(Node::http));
+        Pool::spread(&endpoints, CONNECTIONS * endpoints.len()).allowing_refusals()
     }
 
     fn serve(&self, pool: &Pool, workload: Workload, time: Duration) -> Served {
-        let mut clocks = Vec::from_iter(self.nodes.iter().map(|node| CpuClock::of(node.process())));
-        let mut cpu_time = || clocks.iter_mut().map(CpuClock::read).sum::<Duration>();
-        let before = cpu_time();
+        let mut clock = cluster::clock(&self.nodes);
+        let before = clock.read();
         let run = pool.measure(time, move |_, to| workload.ask(to));
         let seconds = run.measured.elapsed.as_secs_f64();
         Served {
             rate: (run.measured.requests - run.refused) as f64 / seconds,
-            busy: (cpu_time() - before).as_secs_f64() / (seconds * SHARE * self.nodes.len() as f64),
-        }
-    }
-
-    fn wait_until_equal(&self) {
-        for shard in 0..self.shards {
-            cluster::wait_until_equal(self.nodes.iter().skip(shard).step_by(self.shards));
+            busy: (clock.read() - before).as_secs_f64()
+                / (seconds * SHARE * self.nodes.len() as f64),
         }
     }
 }
