@@ -384,6 +384,7 @@ impl Options {
         ("duplicates", |run| run.duplicates = 0.0),
         ("drift", |run| run.drift = 0.0),
         ("bounds", |run| run.bounds = Bounds::default()),
+        ("load", |run| run.bounds.load_requests = usize::MAX),
         ("link-spare", |run| run.link_spare = 96),
         ("snapshots", |run| run.snapshot_bytes = u64::MAX),
         ("batches", |run| run.writes = 1),

@@ -10,7 +10,7 @@ pub(super) const OF_CLICKS: &[Mistake] = &[
     lost_in(19, "an older click is redone"),
     lost_in(4, "a redo beats a later clear"),
     lost_in(42, "nothing is left of a vote that was taken back"),
-    lost_in(55, "a click is redone however late"),
+    lost_in(238, "a click is redone however late"),
     lost_in(23, "a click is redone after its client has gone"),
 ];
 
