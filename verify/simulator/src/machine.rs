@@ -23,7 +23,6 @@ use crate::clock::Clock;
 use crate::ledger::Ledger;
 use crate::model::Lengths;
 use crate::storage::Storage;
-use crate::world::load::LoadWatch;
 use crate::world::{
     Ballot, CallAttempt, ChoiceRequest, Confirmations, DeletionRequest, Observed, ShardRequests,
     Versions, Waiting,
@@ -139,7 +138,6 @@ pub(crate) struct Node {
     pub(crate) leaving: Option<Leaving>,
     /// What the checks of health have seen of it.
     pub(crate) observed: Observed,
-    pub(crate) load: LoadWatch,
 }
 
 impl Node {

@@ -103,7 +103,7 @@ const CHECKED: &[Mistake] = &[
     Mistake {
         name: "no deadline for a changed outbox",
         run: (OneCopy, 3),
-        found_by: &["all nodes converge"],
+        found_by: &["a change leaves for each peer within a tick", "all nodes converge"],
     },
     Mistake {
         name: "only roots are compared",
@@ -287,7 +287,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "the floor of a post is taken to be above all that it removes",
-        run: (OneCopy, 257),
+        run: (OneCopy, 377),
         found_by: CONSUMER,
     },
     Mistake { name: "the feed skips a void unlike", run: (OneCopy, 86), found_by: CONSUMER },

@@ -32,7 +32,7 @@ mod links;
 mod connections;
 mod requests;
 mod copies;
-pub(crate) mod load;
+mod load;
 mod health;
 mod marks;
 mod routine;

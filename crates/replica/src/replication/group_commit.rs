@@ -210,8 +210,6 @@ impl GroupCommit {
 
     /// Whether a batch is on the disk.
     pub(crate) fn is_durable(&self, batch: BatchId) -> bool {
-        mistake!("a batch that waits for a later sync counts as durable" =>
-            if self.is_delayed(batch) { return true });
         let is_in_flight = self.in_flight.as_ref().is_some_and(|(id, _)| *id == batch);
         batch <= self.last && !is_in_flight
     }

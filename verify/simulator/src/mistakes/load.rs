@@ -11,7 +11,7 @@ pub(super) const OF_LOAD: &[Mistake] = &[
     },
     Mistake {
         name: "a calm node counts as under load",
-        run: (Voters, 1),
+        run: (Voters, 4),
         found_by: &["a calm node puts off no sync", "a change leaves for each peer within a tick"],
     },
     Mistake {
@@ -26,7 +26,7 @@ pub(super) const OF_LOAD: &[Mistake] = &[
     },
     Mistake {
         name: "a further node gets the longest tick under load",
-        run: (Load, 4),
+        run: (Load, 8),
         found_by: &["a change leaves for each peer within a tick"],
     },
     Mistake {

@@ -11,7 +11,7 @@ pub(super) const OF_SLIPS: &[Mistake] = &[
     found_in(0, "a voter that objects gives copies"),
     found_in(48, "two starts with one count are the same"),
     found_in(21, "a voter trusts a disk that its backup has proven old"),
-    found_in(226, "a copy skips the entries that are gone"),
+    found_in(53, "a copy skips the entries that are gone"),
 ];
 
 const CHECKS: &[&str] = &[

@@ -8,7 +8,7 @@ pub(super) const OF_VOTERS: &[Mistake] = &[
     found_in(4, "a write needs no voters"),
     found_in(14, "a voter with another list confirms"),
     found_in(16, "a voter confirms before it is active"),
-    found_in(20, "a vote counts for earlier write sets"),
+    found_in(1, "a vote counts for earlier write sets"),
     found_in(16, "a writer counts itself before it is active"),
     found_in(1058, "a replaced voter confirms"),
     // Which lists a node refuses.
@@ -19,13 +19,13 @@ pub(super) const OF_VOTERS: &[Mistake] = &[
     found_in(25, "an empty voter ignores the lists of its peers"),
     found_in(4, "a copy sends no missing entries"),
     // How the votes for a slot move.
-    found_in(23, "a move does not count voters"),
+    found_in(15, "a move does not count voters"),
     found_in(1, "a voter confirms what it has handed over"),
     found_in(1, "a handover precedes its save"),
     found_in(18, "one handover is enough"),
     found_in(97, "the handovers of one shard are enough"),
     found_in(1, "a voter hands over before it is active"),
-    found_in(194, "a handover counts under another map"),
+    found_in(91, "a handover counts under another map"),
     found_in(61, "an undone move confirms at once"),
 ];
 

@@ -10,6 +10,7 @@ use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::limits::{HEARTBEAT_INTERVAL, NEW_MEMBER_TIME};
 use likewise_replica::request::memory::Memory;
 
+use super::load::LoadWatch;
 use super::{Event, World};
 use crate::machine::{Machine, Node};
 use crate::model::Lengths;
@@ -35,6 +36,7 @@ pub(crate) struct Observed {
     members: BTreeSet<NodeId>,
     /// Since when the journal has had its present batch.
     pub(super) persisting_since: Option<Duration>,
+    pub(super) load: LoadWatch,
     /// While the node is new: the acknowledged likes that the disk of each old peer had when the node started.
     pub(super) before_start: Vec<(usize, Lengths)>,
     /// While the node is new: what the disk of each peer had when their first link opened.

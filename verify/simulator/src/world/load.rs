@@ -17,7 +17,7 @@ use super::World;
 
 /// What the simulator has seen of the load of one node. All times are those of the node's clock.
 #[derive(Default)]
-pub(crate) struct LoadWatch {
+pub(super) struct LoadWatch {
     /// When enough requests for a load have last waited for copies.
     loaded_at: Option<Duration>,
     /// Since when each turn has put off the sync.
@@ -72,7 +72,7 @@ impl World {
     pub(super) fn watch_load(&mut self, machine: usize, local: Duration) {
         let Some(node) = &mut self.machines[machine].node else { return };
         if node.replica.backlog().pending_copies >= self.options.bounds.load_requests {
-            node.load.loaded_at = Some(local);
+            node.observed.load.loaded_at = Some(local);
         }
     }
 
@@ -80,7 +80,7 @@ impl World {
     pub(super) fn check_load(&mut self, machine: usize, local: Duration) {
         let has_moves = self.options.moves > 0;
         let Some(node) = &mut self.machines[machine].node else { return };
-        let (backlog, watch) = (node.replica.backlog(), &mut node.load);
+        let (backlog, watch) = (node.replica.backlog(), &mut node.observed.load);
         let next_turn = node.replica.next_deadline().unwrap_or(Duration::MAX);
         let mut broken = None;
 

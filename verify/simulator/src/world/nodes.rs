@@ -267,7 +267,6 @@ impl World {
             mark,
             leaving: None,
             observed: Default::default(),
-            load: Default::default(),
         };
         self.machines[machine].node = Some(node);
         self.record(machine, "start", id, || format!("node {id:016x} at {address}"));

@@ -108,9 +108,9 @@ impl World {
             }
             Input::Merged { .. } => node.merged.0 -= 1,
             Input::Persisted { .. } => {
-                (node.observed.persisting_since, node.load.is_stopped) = (None, false);
+                (node.observed.persisting_since, node.observed.load.is_stopped) = (None, false);
             }
-            Input::JournalStalled | Input::JournalFailed => node.load.is_stopped = true,
+            Input::JournalStalled | Input::JournalFailed => node.observed.load.is_stopped = true,
             Input::LinkClosed { link } => node.frames.retain(|(of, _), _| of != link),
             _ => {}
         }
@@ -148,7 +148,7 @@ impl World {
         let Some(node) = &mut self.machines[machine].node else { return };
         match output {
             Output::Persist { batch, delta, removals, identities, placement } => {
-                node.load.sync_began();
+                node.observed.load.sync_began();
                 match &mut node.storage {
                     Some(storage) => {
                         let placement = placement.map(|save| PlacementFile {
@@ -261,7 +261,7 @@ impl World {
             }
         };
         let node = self.machines[machine].node.as_mut().expect("the node runs");
-        node.load.received(link, &decoded, local);
+        node.observed.load.received(link, &decoded, local);
         self.check_questions(machine, &decoded, false);
         self.note_write_set(machine, &decoded, false);
         self.note_copy_request(machine, link, &decoded);
@@ -312,7 +312,7 @@ impl World {
         let Ok(decoded) = Message::decode(message) else { return };
         let host = &mut self.machines[machine];
         if let Some(node) = &mut host.node {
-            node.load.sent(link, &decoded, host.clock.shows(self.now));
+            node.observed.load.sent(link, &decoded, host.clock.shows(self.now));
         }
         self.check_questions(machine, &decoded, true);
         self.check_told(machine, &decoded);
