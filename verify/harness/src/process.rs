@@ -95,8 +95,17 @@ impl Process {
 
     /// The resident memory in bytes.
     pub fn resident_bytes(&self) -> u64 {
+        self.bytes_in_status("VmRSS:")
+    }
+
+    /// The resident bytes without the pages of files. How much of its program a process has mapped depends on the page cache.
+    pub fn anonymous_bytes(&self) -> u64 {
+        self.bytes_in_status("RssAnon:")
+    }
+
+    fn bytes_in_status(&self, field: &str) -> u64 {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.id())).unwrap();
-        let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
+        let line = status.lines().find_map(|line| line.strip_prefix(field)).unwrap();
         let kilobytes: u64 = line.trim().trim_end_matches(" kB").parse().unwrap();
         kilobytes << 10
     }

@@ -1,4 +1,4 @@
-//! The resident memory for each like of a single node with the default settings.
+//! The memory for each like of a single node with the default settings, without the pages of its program.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -21,10 +21,10 @@ pub(super) fn compare(binaries: &Binaries, folder: &Path, scale: Scale) {
             let setup = Setup { binary: binary.clone(), ..Setup::single(folder) };
             let mut node = Node::start(setup, Durability::Always);
             node.wait_until_idle();
-            let empty = node.memory_bytes();
+            let empty = node.process().anonymous_bytes() as f64;
             long_tail::load(node.http(), ids, &likes);
             node.wait_until_idle();
-            let full = node.memory_bytes();
+            let full = node.process().anonymous_bytes() as f64;
             node.child.wipe();
             [full - empty, full].map(|bytes| bytes / f64::from(scale.likes))
         });
