@@ -18,6 +18,7 @@ use likewise_state::slot::{SLOTS, Slots};
 use likewise_state::state::entry_ref::EntryRef;
 
 use super::Replication;
+use super::outbox::Outbox;
 use super::peers::view::View;
 use super::repair::push::{Purpose, PushRepair};
 use crate::cluster::member::{LinkId, NodeId};
@@ -37,6 +38,8 @@ pub(super) struct StateCopy {
     unsent: Vec<EntryRef>,
     /// The last frame with such entries, or 0.
     last_frame: u64,
+    /// The digest of the floors of users at the time of the request. `None` once the copy has looked for later ones.
+    user_floors: Option<Digest>,
     stage: Stage,
 }
 
@@ -114,8 +117,17 @@ impl Replication {
         if !self.voter_copies.get(&link).is_some_and(is_under_way) {
             let (unsent, stage) = (Vec::new(), Stage::Waiting(differing, Duration::ZERO));
             let waits_until = self.now() + COPY_REPAIR_WAIT_MAX;
-            let copy =
-                StateCopy { node, sent_on, reply, waits_until, unsent, last_frame: 0, stage };
+            let (last_frame, user_floors) = (0, Some(self.state.user_floors_digest()));
+            let copy = StateCopy {
+                node,
+                sent_on,
+                reply,
+                waits_until,
+                unsent,
+                last_frame,
+                user_floors,
+                stage,
+            };
             self.voter_copies.insert(link, copy);
         }
     }
@@ -165,7 +177,23 @@ impl Replication {
         }
         let outbox = &self.peers.receivers.by_node[&node].outbox;
         let is_sent = matches!(copy.stage, Stage::Sending) && copy.unsent.is_empty();
-        is_sent && outbox.has_acknowledged(copy.last_frame) && outbox.has_delivered_slots()
+        let has_arrived =
+            is_sent && outbox.has_acknowledged(copy.last_frame) && outbox.has_delivered_slots();
+        has_arrived && !self.send_later_erasures(copy)
+    }
+
+    /// Sends the floors of all users if they have changed since the request, and returns whether it did.
+    ///
+    /// Such a floor may have removed likes from any slot before the copy read that slot. If the floor came from a third node,
+    /// the voter would get neither those likes nor the floor. All slots have been read by now, so looking once is enough.
+    fn send_later_erasures(&mut self, copy: &mut StateCopy) -> bool {
+        mistake!("a copy leaves out the erasures since its request" => return false);
+        let before = copy.user_floors.take();
+        let have_changed = before.is_some_and(|before| before != self.state.user_floors_digest());
+        if have_changed {
+            self.peers.receivers.with_outbox(copy.node, Outbox::push_user_floors);
+        }
+        have_changed
     }
 
     /// Sends the entries that a push repair has found, as far as the window of the link has room.

@@ -6,6 +6,7 @@
 /// options and faults of its old seed still suit it. So a few dozen runs of that seed, each with other parts left out, usually
 /// find the mistake again.
 pub const VARIANTS: &[(&str, &str)] = &[
+    ("a copy leaves out the erasures since its request", "--without drift,shards"),
     ("the floors of a user differ between shards", "--without tail,duplicates,snapshots"),
     (
         "a node answers for a slot that it has stopped serving",

@@ -27,6 +27,7 @@ pub(super) const OF_VOTERS: &[Mistake] = &[
     found_in(1, "a voter hands over before it is active"),
     found_in(91, "a handover counts under another map"),
     found_in(61, "an undone move confirms at once"),
+    found_in(581, "a copy leaves out the erasures since its request"),
 ];
 
 const CHECKS: &[&str] = &[
