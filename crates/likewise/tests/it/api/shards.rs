@@ -138,7 +138,8 @@ fn random_requests_have_the_responses_of_a_single_node() {
         let kind =
             ["like", "like", "like", "heart", "vote:up", "vote:down"][rng.random_range(0..6)];
         // The order of lists must not depend on the second in which each node received a like.
-        let is_untimed = REQUESTS[1..3].iter().any(|(request, _)| *request == chosen);
+        let is_untimed =
+            ["PUT /v1/posts/<post>/likes/", "POST /like?"].iter().any(|it| chosen.starts_with(it));
         for template in [chosen].into_iter().chain(is_untimed.then_some(TIMED_LIKE)) {
             let request = template
                 .replace("<post>", &format!("p{post}"))
