@@ -90,10 +90,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "voters confirm a displaced choice without its winner",
         "--without all-but-two-users,duplicates",
     ),
-    (
-        "only the last list binds",
-        "--without all-but-two-machines,drift,last-move,quorum-posts,shards",
-    ),
     ("runs are counted", "--without posts-at-once,tail"),
     ("a wiped voter is active at once", "--without all-but-two-users,batches,merged"),
 ];

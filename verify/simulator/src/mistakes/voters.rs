@@ -14,7 +14,7 @@ pub(super) const OF_VOTERS: &[Mistake] = &[
     // Which lists a node refuses.
     found_in(37, "a list may drop a majority"),
     found_in(39, "only the list of the last activity binds"),
-    found_in(581, "only the last list binds"),
+    found_in(39, "only the last list binds"),
     found_in(68, "no list binds a new voter"),
     found_in(25, "an empty voter ignores the lists of its peers"),
     found_in(4, "a copy sends no missing entries"),
@@ -33,6 +33,7 @@ pub(super) const OF_VOTERS: &[Mistake] = &[
 const CHECKS: &[&str] = &[
     "each majority has",
     "a slot has at most one majority",
+    "a new list drops no majority",
     "the last click stands",
     "a majority has met",
     "a new node that is ready",

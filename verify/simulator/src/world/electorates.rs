@@ -32,6 +32,8 @@ pub(crate) struct Ballot {
     pub(super) list: Option<Voters>,
     /// The lists that its data folder has noted.
     noted: Option<NotedLists>,
+    /// The last list under which its data folder was complete, unless its node has run as no voter since.
+    last_complete: Option<Voters>,
     /// Whether it has been an active voter since it got its disk and its list.
     is_whole: bool,
     /// The slots that its node confirmed after its last turn.
@@ -95,6 +97,13 @@ impl World {
         let Machine { ballot, has_joining_mark, .. } = &mut self.machines[machine];
         let name = ballot.name();
         let noted = ballot.noted.take().filter(|_| !*has_joining_mark);
+        let last_run = noted.as_ref().map(|it| &it.last).filter(|it| it.number(&name).is_some());
+        let was_complete = |list: &Voters| {
+            identities.is_some_and(|saved| saved.is_complete && saved.voters_hash == list.hash())
+        };
+        if last_run.is_none_or(was_complete) {
+            ballot.last_complete = last_run.cloned();
+        }
         let note = |list| NotedLists::for_start(noted.clone(), identities, list, &name);
         let noted = match note(ballot.list.as_ref()?) {
             Ok(noted) => noted,
@@ -107,7 +116,20 @@ impl World {
         ballot.is_superseded = false;
         identities.into_iter().for_each(|identities| ballot.save(identities.clone()));
         (ballot.list, ballot.noted, ballot.slots) = (Some(list.clone()), Some(noted), Slots::NONE);
+        self.check_list_keeps_majority(machine, &list);
         Some(list)
+    }
+
+    /// Checks that a node starts with no list that lacks a majority of the list under which it was last an active voter. The
+    /// dropped voters could go on by themselves, but few runs would come that far.
+    fn check_list_keeps_majority(&mut self, machine: usize, list: &Voters) {
+        let Some(earlier) = &self.machines[machine].ballot.last_complete else { return };
+        let dropped = earlier.names().iter().filter(|name| list.number(name).is_none());
+        // After a slip, a data folder may have another name or an older state.
+        if dropped.count() >= earlier.majority() && self.options.slip().is_none() {
+            let detail = format!("n{machine} starts with {list} after {earlier}");
+            self.fail("a new list drops no majority", detail);
+        }
     }
 
     /// Restarts a machine with the list of the machines whose bit is set.
@@ -190,6 +212,26 @@ impl World {
             rivals.into_iter().for_each(|rival| {
                 self.after(Duration::ZERO, Event::GiveList { machine: rival, list: list.clone() })
             });
+        }
+    }
+
+    /// A voter has just saved its identities. If it is not yet active under a new list, the operator of some runs already gives
+    /// it the next list, which lacks the other voters of its earlier list. The voter must refuse that list.
+    pub(super) fn give_hasty_list(&mut self, machine: usize) {
+        let is_hasty = self.options.electorates.is_some_and(|it| it.upheaval == Upheaval::Lists)
+            && self.options.seed % 3 == 1
+            && self.stats.refused_lists == 0
+            && !self.is_recovering;
+        let Ballot { list: Some(list), last_complete: Some(earlier), saved: Some(saved), .. } =
+            &self.machines[machine].ballot
+        else {
+            return;
+        };
+        let stays = |&it: &usize| is_on(list, it) && (it == machine || !is_on(earlier, it));
+        let kept = (0..self.machines.len()).filter(stays);
+        if is_hasty && !saved.is_complete && earlier.names().len() > 2 && kept.clone().count() > 1 {
+            let list = list_of(kept);
+            self.after(Duration::ZERO, Event::GiveList { machine, list });
         }
     }
 

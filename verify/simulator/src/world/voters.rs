@@ -60,6 +60,7 @@ impl World {
     pub(super) fn identities_persisted(&mut self, machine: usize, persisted: &[u8]) {
         let persisted = PersistedIdentities::decode(persisted).expect("a voter wrote it");
         self.machines[machine].ballot.save(persisted.clone());
+        self.give_hasty_list(machine);
         self.voter_tracker.persisted(machine, persisted);
     }
 
