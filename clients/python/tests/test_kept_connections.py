@@ -8,6 +8,7 @@ import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from functools import partial
 from typing import Any
 from unittest.mock import patch
 
@@ -16,7 +17,7 @@ from likewise import Likewise, Refused, Unavailable
 from likewise.connections import CONNECTIONS_KEPT
 from nodes import TIMEOUT, BothClients, Case, wait_for
 from scripted import COUNT, Handler, Script, Scripted, answer, drip, hang, response
-from sockets import connections_to
+from sockets import connections_to, has_unread_bytes
 
 # Seconds that are enough for a healthy call on a busy machine, and that a test can afford to wait.
 DEADLINE = 1.0
@@ -243,6 +244,7 @@ class WithThreads(WithServers):
         for server in self.servers():
             likes = self.connected(server)
             server.clients[0].sendall(response(b"{}", "408 Request Timeout"))
+            wait_for("the arrival of the response", partial(has_unread_bytes, server.url))
             self.assertEqual(likes.count("p")["likes"], 1)
 
     def test_a_refusal_before_the_end_of_a_long_body_is_heard(self) -> None:
