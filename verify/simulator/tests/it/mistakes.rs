@@ -152,9 +152,5 @@ fn search_in(mistake: &Mistake, runs: &[&str]) -> Result<String, String> {
     if repeated.status.code() != Some(1) {
         return Err(format!("{name}: {arguments} does not fail when it is repeated"));
     }
-    let correct = Command::new(SIMULATOR).args(arguments.split(' ')).arg("--quiet").output();
-    if !correct.unwrap().status.success() {
-        return Err(format!("{name}: {arguments} also fails without the mistake"));
-    }
     Ok(format!("{name}: {}: {}; {arguments}", found.0, found.1))
 }

@@ -142,6 +142,14 @@ fn seeds_that_found_a_bug_pass() {
     }
 }
 
+/// In this run, the erasure of a user reaches a voter from a third node while that voter gives a copy.
+#[test]
+fn a_copy_has_the_erasures_that_have_come_since_its_request() {
+    let without = ["drift", "shards"].map(str::to_owned).into();
+    let (result, _) = run(&RunSpec { without, ..RunSpec::new(Voters, 581) }, Trace::hashing());
+    assert!(result.is_ok(), "{result:?}");
+}
+
 #[test]
 fn runs_with_moves_pass_and_drop_slots() {
     let sum = totals_of(Moving, 0..RUNS / 8);
